@@ -177,10 +177,14 @@ test('a changed target is never reconciled without a request', async () => {
   await expectIds([1, 7])
 })
 
+const RESTORE_PROGRESS = 'DELETE FROM ottla_copies; INSERT INTO ottla_copies SELECT * FROM old_copies;'
+
 test.each([
-  ['owns its target', {}, [2, 3]],
-  ['merges', { 'ottla.table.merge': 'true' }, [2, 3, 7]],
-])('a copy that %s repairs it after a restore', async (_name, settings, expected) => {
+  ['owns its target', 'the database', {}, RESTORE_PROGRESS, [2, 3]],
+  ['owns its target', 'the table', {}, '', [2, 3]],
+  ['merges', 'the database', { 'ottla.table.merge': 'true' }, RESTORE_PROGRESS, [2, 3, 7]],
+  ['merges', 'the table', { 'ottla.table.merge': 'true' }, '', [2, 3, 7]],
+])('a copy that %s repairs it after a restore of %s', async (_name, _scope, settings, more, expected) => {
   const { kafka, database, declare, createTopic, send, insert, expectIds } = await setUp()
   await createTopic([1, 2])
   await declare(settings)
@@ -190,9 +194,31 @@ test.each([
   await send([1], true)
   await send([3])
   await expect.poll(() => kafka.admin().groups.committed('connect-copy'), WAIT).toMatchObject([{ offset: 4 }])
-  database.exec(`BEGIN IMMEDIATE; DELETE FROM rows; INSERT INTO rows SELECT * FROM old_rows;
-    DELETE FROM ottla_copies; INSERT INTO ottla_copies SELECT * FROM old_copies; COMMIT`)
+  database.exec(`BEGIN IMMEDIATE; DELETE FROM rows; INSERT INTO rows SELECT * FROM old_rows; ${more} COMMIT`)
   await expectIds(expected)
+})
+
+test.each([
+  ['its offsets', 'OffsetFetch', 'GROUP_AUTHORIZATION_FAILED'],
+  ['its topic', 'Metadata', 'TOPIC_AUTHORIZATION_FAILED'],
+] as const)('an idle copy fails if Kafka does not let it check %s', async (_name, api, error) => {
+  const { faults, kafka, declare, createTopic, expectStatus } = await setUp()
+  await createTopic([1])
+  await declare()
+  await expect.poll(() => kafka.admin().groups.committed('connect-copy'), WAIT).toMatchObject([{ offset: 1 }])
+  faults.fail(api, error, { times: Infinity, ...(api === 'Metadata' && { topic: 'rows' }) })
+  await expectStatus(/FAILED.*(AUTHORIZATION_FAILED|[Nn]ot authorized)/)
+})
+
+test('a copy outlasts a temporary error of its checks', async () => {
+  const { faults, kafka, declare, createTopic, send, expectIds } = await setUp()
+  await createTopic([1])
+  await declare()
+  await expect.poll(() => kafka.admin().groups.committed('connect-copy'), WAIT).toMatchObject([{ offset: 1 }])
+  faults.fail('OffsetFetch', 'COORDINATOR_LOAD_IN_PROGRESS', { times: 3 })
+  await expect.poll(() => faults.unused(), WAIT).toEqual([])
+  await send([2])
+  await expectIds([1, 2])
 })
 
 test('a user may move the offsets of a copy past a record', async () => {

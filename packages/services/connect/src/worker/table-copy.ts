@@ -3,7 +3,7 @@
  */
 import type { Clock, Logger, Uuid } from '@ottla/base'
 import { shellQuote } from '@ottla/base/escape'
-import { type ConsumerRecord, type Kafka, type OffsetRange, readRanges } from '@ottla/client'
+import { type ConsumerRecord, type Kafka, KafkaError, type OffsetRange, readRanges } from '@ottla/client'
 import type { LogIdentity } from '@ottla/client/log-position'
 import type { CopyTarget, SinkRecord, TargetState } from '../connector.ts'
 import { ConfigError, DataError } from '../errors.ts'
@@ -125,8 +125,18 @@ export class TableCopy {
     this.#nextMarkCheckAtMs = 0
   }
 
-  /** Other tasks keep writing, so the order matters: first the offsets, then the target, then the topic's end. */
+  /** An idle task repeats a failed check silently, so a permanent error of Kafka must end it. */
   async checkTarget(target: CopyTarget): Promise<void> {
+    try {
+      await this.#checkTarget(target)
+    } catch (error) {
+      if (!(error instanceof KafkaError) || error.retriable) throw error
+      throw new ConfigError(`cannot check ${target.name} against its topic: ${error.message}`, { cause: error })
+    }
+  }
+
+  /** Other tasks keep writing, so the order matters: first the offsets, then the target, then the topic's end. */
+  async #checkTarget(target: CopyTarget): Promise<void> {
     const { clock, onRestored } = this.#context
     const committed = this.#committed ?? (await this.#loadCommittedOffsets())
     const receipts = this.#receipts.of(target)
