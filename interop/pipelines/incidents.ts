@@ -105,6 +105,9 @@ const maintainTarget: Incident = async (pipeline) => {
           `ALTER TABLE ${table} ALTER region TYPE numeric(20, 2)`,
         ]
       : [`OPTIMIZE TABLE ${table}`, `ALTER TABLE ${table} MODIFY region decimal(20, 2)`]
+  // The sink may still owe a resync for an earlier incident. A new task carries it out before its first write.
+  await whileSinkIsStopped(pipeline, sink, async () => {})
+  await pipeline.converge()
   await target.execute(`INSERT INTO ${table} (id, region) VALUES (-3, 1)`)
   await whileSinkIsStopped(pipeline, sink, async () => {
     for (const sql of [...statements, `ALTER TABLE ${table} ADD note int DEFAULT 1`]) await target.execute(sql)
