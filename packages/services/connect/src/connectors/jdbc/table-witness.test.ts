@@ -1,6 +1,6 @@
 import { DatabaseSync } from 'node:sqlite'
 import type { Uuid } from '@ottla/base'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { readConfig } from '../../config/read.ts'
 import type { CopyTarget, SinkConnector, SinkRecord } from '../../connector.ts'
 import { struct } from '../../data/schema.ts'
@@ -109,6 +109,26 @@ test.each<[string, Change[][]]>([
   const restore = backUp()
   for (const changes of writes) await copy.write(changes)
   expect(await copy.isIntact()).toBe(true)
+  restore()
+  expect(await copy.isIntact()).toBe(false)
+})
+
+test('the key of a deleted row leaves the witness after a day', async () => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  onTestFinished(() => void vi.useRealTimers())
+  const { database, startCopy, backUp } = setUp('id text PRIMARY KEY, amount int')
+  const stored = (): string => JSON.stringify(database.prepare('SELECT witness FROM ottla_copies').all())
+  const copy = await startCopy()
+  await copy.write([['anna@example.com', 1]])
+  const restore = backUp()
+  await copy.write([['ben@example.com', 1]])
+  await copy.write([['anna@example.com', null]])
+  for (const hours of [0, 23, 2]) {
+    expect(stored()).toContain('anna')
+    vi.advanceTimersByTime(hours * 3_600_000)
+    expect(await copy.isIntact()).toBe(true)
+  }
+  expect(stored()).not.toContain('anna')
   restore()
   expect(await copy.isIntact()).toBe(false)
 })

@@ -14,12 +14,16 @@ import { inSavepoint } from './transactions.ts'
 /** How many of a write's last keys are compared with their previous rows, and how many recent keys are kept. */
 const RECENT_KEYS = 8
 const OLDER_KEYS = 16
+/** A key can be personal data, so it must not outlast its row for long. */
+const DELETED_KEY_RETENTION_MS = 86_400_000
 
 const witnessSchema = v.object({
   recent: v.array(v.string()),
   /** One in 2^(n + 1) keys that leave `recent` takes position n, so the ages grow exponentially. */
   older: v.array(v.nullable(v.string())),
   retiredCount: v.number(),
+  /** Since when each of the keys without a row has lacked it. */
+  deletedAtMs: v.record(v.string(), v.number()),
   /** A digit for each key, 1 if its row exists. */
   presence: v.string(),
   /** Only those of the last written row, because a user may add or drop others. */
@@ -28,9 +32,9 @@ const witnessSchema = v.object({
 const storedSchema = v.pipe(v.string(), v.parseJson(), witnessSchema)
 
 type Witness = v.InferOutput<typeof witnessSchema>
-type WitnessKeys = Pick<Witness, 'recent' | 'older' | 'retiredCount'>
+type WitnessKeys = Pick<Witness, 'recent' | 'older' | 'retiredCount' | 'deletedAtMs'>
 
-const EMPTY: Witness = { recent: [], older: [], retiredCount: 0, presence: '', columns: [] }
+const EMPTY: Witness = { recent: [], older: [], retiredCount: 0, deletedAtMs: {}, presence: '', columns: [] }
 
 export interface WitnessedWrite {
   readonly rows: readonly SinkRow[]
@@ -94,7 +98,7 @@ export class TableWitness {
       this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
       if (wasSampled && changed.length === 0) throw new SampleUnchanged()
     }
-    const next = describe(withKeys(old, changed.slice(-RECENT_KEYS)), after, kept)
+    const next = describe(withoutExpiredKeys(withKeys(old, changed.slice(-RECENT_KEYS)), after), after, kept)
     return { isIntact: isConfirmed(old, describe(old, before, oldColumns)), text: JSON.stringify(next) }
   }
 
@@ -143,5 +147,16 @@ function withKeys(witness: WitnessKeys, changed: readonly RowKey[]): WitnessKeys
     retiredCount = (retiredCount % 2 ** (OLDER_KEYS - 1)) + 1
     older[Math.log2(retiredCount & -retiredCount)] = key
   }
-  return { recent: all.slice(-RECENT_KEYS), older: Array.from(older, (key) => key ?? null), retiredCount }
+  return { ...witness, recent: all.slice(-RECENT_KEYS), older: Array.from(older, (key) => key ?? null), retiredCount }
+}
+
+function withoutExpiredKeys(witness: WitnessKeys, rows: RowHashes): WitnessKeys {
+  const nowMs = Date.now()
+  const deleted = keysOf(witness)
+    .filter((key) => !rows.has(key))
+    .map((key) => [key, witness.deletedAtMs[key] ?? nowMs] as const)
+  const deletedAtMs = Object.fromEntries(deleted.filter(([, atMs]) => nowMs - atMs < DELETED_KEY_RETENTION_MS))
+  const isKept = (key: RowKey | null): boolean => key !== null && (rows.has(key) || key in deletedAtMs)
+  const older = witness.older.map((key) => (isKept(key) ? key : null))
+  return { ...witness, recent: witness.recent.filter(isKept), older, deletedAtMs }
 }
