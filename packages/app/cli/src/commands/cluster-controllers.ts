@@ -20,6 +20,8 @@ const CATCH_UP_TIMEOUT_MS = 30_000
 /** How long the quorum may take to notice that a node has stopped. */
 const STOP_TIMEOUT_MS = 10_000
 const POLL_INTERVAL_MS = 500
+/** A running node fetches within this many polls. */
+const SILENT_ATTEMPTS = 2
 
 export function addControllerCommands(command: Command): void {
   const add = (name: string, description: string, run: typeof addController): Command =>
@@ -48,13 +50,12 @@ export function addControllerCommands(command: Command): void {
 
 async function addController(kafka: Kafka, id: number, options: Options): Promise<void> {
   const { cluster } = kafka.admin()
-  const quorum = await waitForController(kafka, id)
+  const { quorum, running: added } = await waitForController(kafka, id)
   const existingVoter = quorum.voters.find(({ nodeId }) => nodeId === id)
-  if (existingVoter !== undefined && isCaughtUp(quorum, existingVoter)) {
+  if (existingVoter === added) {
     printNote(`Controller ${id} is already a voter.`)
     return
   }
-  const added = quorum.observers.find((observer) => observer.nodeId === id && isCaughtUp(quorum, observer))!
   if (existingVoter === undefined) await rejectBrokerOnlyNode(kafka, id)
   const address: Address | undefined =
     options.endpoint === undefined ? existingVoter?.endpoints[0] : parseAddress(options.endpoint)
@@ -181,13 +182,26 @@ export async function describeQuorum(kafka: Kafka): Promise<Quorum> {
   }
 }
 
-/** Waits until node `id` has caught up, because the operator has usually just started it. */
-async function waitForController(kafka: Kafka, id: number): Promise<Quorum> {
+/**
+ * Waits until node `id` has caught up, because the operator has usually just started it. Only a fetch from now on
+ * counts, because the process with its previous disk may have stopped a moment ago.
+ */
+async function waitForController(kafka: Kafka, id: number): Promise<{ quorum: Quorum; running: QuorumReplica }> {
   const deadline = performance.now() + CATCH_UP_TIMEOUT_MS
-  for (let isFirst = true; performance.now() < deadline; isFirst = false) {
+  let before: Quorum | undefined
+  for (let attempt = 0; performance.now() < deadline; attempt++) {
     const quorum = await requireDynamicQuorum(kafka)
-    if (isFollowing(quorum, id)) return quorum
-    if (isFirst) {
+    before = before?.leaderEpoch === quorum.leaderEpoch ? before : quorum
+    const earlier = [...before.voters, ...before.observers]
+    const isRunning = (replica: QuorumReplica): boolean =>
+      id === quorum.leaderId ||
+      replica.lastFetch !==
+        earlier.find(({ nodeId, directoryId }) => nodeId === id && directoryId === replica.directoryId)?.lastFetch
+    const running = [...quorum.voters, ...quorum.observers].find(
+      (replica) => replica.nodeId === id && isCaughtUp(quorum, replica) && isRunning(replica),
+    )
+    if (running !== undefined) return { quorum, running }
+    if (attempt === SILENT_ATTEMPTS) {
       printNote(`Waiting up to ${CATCH_UP_TIMEOUT_MS / 1000} s for controller ${id} to start and to catch up.`)
     }
     await sleep(POLL_INTERVAL_MS)

@@ -13,7 +13,7 @@
 import { assert, type Uuid } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
 import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
-import { batchProducerId, ErrorCode, type PurgeState, type RecordSummary } from '@ottla/protocol'
+import { batchProducerId, ErrorCode, type LostOffsets, type PurgeState, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicMirror } from '../config/topic-mirror.ts'
 import { TrafficMeter } from '../telemetry/traffic-meter.ts'
@@ -58,8 +58,8 @@ export interface PartitionOptions {
   readonly mirror?: () => TopicMirror | null
   /** True if the broker did not shut down cleanly before it opened the log. */
   readonly hasCrashed?: boolean
-  /** True while the broker suspects or reports that the partition has lost records. */
-  readonly hasLoss?: () => boolean
+  /** The offsets that the broker suspects or reports to be lost. */
+  readonly lostRanges?: () => readonly LostOffsets[]
   readonly rules: ReplicationContext
   readonly listener: PartitionListener
 }
@@ -81,7 +81,7 @@ export class Partition {
   readonly bytesOut: TrafficMeter = new TrafficMeter()
   readonly #options: PartitionOptions
   #hasFollowed = false
-  #lacksRemoteLogInEpoch: number | null = null
+  #searchedRemoteLogInEpoch: number | null = null
   #repairDeadlineMs: number | null = null
   #outdatedInEpoch: number | null = null
   #registration: PartitionRegistration
@@ -193,17 +193,20 @@ export class Partition {
   }
 
   /**
-   * True if this leader has lost its whole log, and must first look for remote segments. It serves nothing meanwhile,
-   * because a record at offset 0 would cut the log off from them.
+   * True if this leader has lost the end of its log, and must first look for remote segments. It serves nothing
+   * meanwhile, because a new record would cut the log off from them. An unclean election prefers availability, so a
+   * replicated partition waits only if its log is empty.
    */
   get awaitsRemoteLog(): boolean {
     const { log } = this
-    if (log?.endOffset !== 0 || !log.isTiered || this.#leader === null || !isServing(log)) return false
-    return this.#lacksRemoteLogInEpoch !== this.leaderEpoch && this.#options.hasLoss?.() === true
+    if (log?.isTiered !== true || this.#leader === null || this.#searchedRemoteLogInEpoch === this.leaderEpoch)
+      return false
+    if (!isServing(log) || (log.endOffset > 0 && this.#registration.replicas.length > 1)) return false
+    return this.#options.lostRanges?.().some(({ from }) => from >= log.endOffset) === true
   }
 
-  startWithoutRemoteLog(): void {
-    this.#lacksRemoteLogInEpoch = this.leaderEpoch
+  endRemoteLogSearch(): void {
+    this.#searchedRemoteLogInEpoch = this.leaderEpoch
   }
 
   becomeLeader(registration: PartitionRegistration): void {

@@ -307,7 +307,7 @@ export class ReplicaManager {
       log,
       minInsyncReplicas,
       hasCrashed: this.logs.flushMarkers.hasCrashed,
-      hasLoss: () => this.logs.losses.of(`${topic}-${index}`).length > 0,
+      lostRanges: () => this.logs.losses.of(`${topic}-${index}`).flatMap(({ ranges }) => ranges),
       mirror: () => metadata.topicConfig(topic).mirror,
       rules,
       listener,

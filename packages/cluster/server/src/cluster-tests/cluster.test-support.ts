@@ -1,6 +1,6 @@
 /** Several nodes in a simulated world. Each has its own machine, with a disk, a clock and a network address. */
 
-import { assert, type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
+import { assert, type Disk, type Logger, MetricRegistry, parentOf, replaceWhole, silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeCryptography } from '@ottla/io-node'
 import { ProcessClock, SimBucket, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
@@ -297,4 +297,19 @@ export class SimCluster {
 
 export function hostOf(id: number): string {
   return `node${id}`
+}
+
+/** Returns a function that puts the copy back, by default in its old place. */
+export function takeSnapshot(cluster: SimCluster, id: number, dir: string): (target?: string) => Promise<void> {
+  const { clock } = cluster
+  const disk = cluster.disk(id)
+  const paths = disk.paths().filter((path) => path.startsWith(`${dir}/`))
+  const files = new Map(paths.map((path) => [path.slice(dir.length), Buffer.from(disk.peek(path)!)]))
+  return async (target = dir) => {
+    await clock.drive(cluster.disk(id).removeDir(target))
+    for (const [name, bytes] of files) {
+      await clock.drive(cluster.disk(id).makeDir(parentOf(target + name)))
+      await clock.drive(replaceWhole(cluster.disk(id), target + name, bytes))
+    }
+  }
 }

@@ -1,25 +1,9 @@
 /** An older copy of a directory is consistent in itself, so only another directory or node can reveal it. */
-import { parentOf, replaceWhole } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
-import { type Roles, SimCluster } from './cluster.test-support.ts'
+import { type Roles, SimCluster, takeSnapshot } from './cluster.test-support.ts'
 
-async function format(ids: number[], properties: Record<string, string> = {}): Promise<SimCluster> {
-  return await SimCluster.format(1, new Map<number, Roles>(ids.map((id) => [id, 'broker,controller'])), properties)
-}
-
-/** Returns a function that puts the copy back, by default in its old place. */
-function takeSnapshot(cluster: SimCluster, id: number, dir: string): (target?: string) => Promise<void> {
-  const { clock } = cluster
-  const disk = cluster.disk(id)
-  const paths = disk.paths().filter((path) => path.startsWith(`${dir}/`))
-  const files = new Map(paths.map((path) => [path.slice(dir.length), Buffer.from(disk.peek(path)!)]))
-  return async (target = dir) => {
-    await clock.drive(disk.removeDir(target))
-    for (const [name, bytes] of files) {
-      await clock.drive(disk.makeDir(parentOf(target + name)))
-      await clock.drive(replaceWhole(disk, target + name, bytes))
-    }
-  }
+async function format(ids: number[]): Promise<SimCluster> {
+  return await SimCluster.format(1, new Map<number, Roles>(ids.map((id) => [id, 'broker,controller'])))
 }
 
 /** A stopped node with `orders-1` in /second, and snapshots from before its second record. */
@@ -250,9 +234,10 @@ it('a replica that was restored from before its topic existed does not lead with
 })
 
 describe('a node that the controller has seen in a later state', () => {
-  /** Broker 1 holds one record of `orders`, of which `replicas` are assigned. */
+  /** Three combined nodes and broker 4, with one record in `orders`. */
   async function start(replicas: number[]) {
-    const cluster = await format([1, 2, 3], { 'min.insync.replicas': '1' })
+    const roles = new Map<number, Roles>([1, 2, 3].map((id) => [id, 'broker,controller'])).set(4, 'broker')
+    const cluster = await SimCluster.format(1, roles, { 'min.insync.replicas': '1' })
     const { clock } = cluster
     const create = (name: string) =>
       clock.drive(
@@ -314,6 +299,19 @@ describe('a node that the controller has seen in a later state', () => {
     expect(new Set(await losses())).toEqual(new Set(['orders 1', 'payments 0']))
   })
 
+  it('reports what it has written to a replacement, if the previous disk is restored', async () => {
+    const { cluster, clock, write, losses } = await start([4])
+    await cluster.stop(4)
+    const restore = takeSnapshot(cluster, 4, '/kafka')
+    await cluster.replaceDisk(4)
+    await clock.drive(cluster.start(4))
+    await write()
+    await cluster.stop(4)
+    await restore()
+    await clock.drive(cluster.start(4))
+    expect(await losses()).toEqual(['orders 1'])
+  })
+
   it('reports nothing that another replica restores', async () => {
     const { cluster, clock, create, write, losses } = await start([1, 2, 3])
     const restore = takeSnapshot(cluster, 1, '/kafka')
@@ -323,7 +321,7 @@ describe('a node that the controller has seen in a later state', () => {
     await clock.runFor(20_000)
     for (const id of [1, 2, 3]) cluster.kill(id)
     await restore()
-    await cluster.startAll()
+    await clock.drive(Promise.all([1, 2, 3].map((id) => cluster.start(id))))
     expect([await losses(), cluster.isInSync('orders'), (await write()).offset]).toEqual([[], true, 2])
   })
 

@@ -12,6 +12,8 @@ import type { Storage } from './storage.ts'
 const FILE_NAME = 'ottla-generations'
 const VERSION = 1
 const INTERVAL_MS = 5000
+/** A disk may have counted on after its last heartbeat, so its successor skips this many generations. */
+const REPLACEMENT_GAP = 1_000_000
 
 /** What the controller knows of a broker's directories. */
 type Witness = Pick<BrokerRegistration, 'directories' | 'directoryGeneration'>
@@ -39,12 +41,16 @@ export class DirectoryGenerations {
     this.#disk = disk
     this.#dirs = [...files.keys()]
     const stored = [...files.values()].filter((file) => file !== null)
-    const witnessed = witness?.directories.map((id) => [id, witness.directoryGeneration] as const) ?? []
+    const ids = this.#dirs.map(({ directoryId }) => directoryId!)
+    const { directories = [], directoryGeneration = 0 } = witness ?? {}
+    // A new disk continues the count, so one that is behind it is a predecessor of the disk that is missing now.
+    const hasMissingDir = directories.some((id) => !ids.includes(id))
+    const witnessed = [...directories, ...(hasMissingDir ? ids : [])].map((id) => [id, directoryGeneration] as const)
     for (const [id, generation] of [...witnessed, ...stored.flatMap(({ confirmed }) => confirmed)]) {
       this.#confirmed.set(id, Math.max(generation, this.#confirmed.get(id) ?? 0))
     }
     this.#lastGeneration = Math.max(
-      0,
+      hasMissingDir ? directoryGeneration + REPLACEMENT_GAP : 0,
       maxOf(this.#confirmed.values()),
       maxOf(stored.map(({ generation }) => generation)),
     )

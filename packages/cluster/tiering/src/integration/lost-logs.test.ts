@@ -1,4 +1,5 @@
 /** A partition whose replicas have all lost their logs continues after its remote segments. */
+import { takeSnapshot } from '@ottla/server/test-support'
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
 
@@ -68,4 +69,45 @@ it('stays unavailable while the object store is down, and says why', async () =>
   await expect(t.run(t.admin.cluster.acceptDataLoss(1, id))).rejects.toThrow('still looking')
   t.bucket.heal()
   expect(await t.read()).toEqual(uploaded)
+})
+
+it('the only replica gets back the uploaded records that a restored snapshot lacks', async () => {
+  const t = await TieredCluster.start()
+  const written = await t.write(1)
+  await t.cluster.stop(1)
+  const restore = takeSnapshot(t.cluster, 1, '/kafka')
+  await t.run(t.cluster.start(1))
+  written.push(...(await t.write(2)))
+  await t.allRemote()
+  await t.cluster.stop(1)
+  await restore()
+  await t.run(t.cluster.start(1))
+  written.push(...(await t.write(1)))
+  expect(await t.read()).toEqual(written)
+})
+
+it('ignores the objects of a history that a restore of the whole cluster has abandoned', async () => {
+  const t = await TieredCluster.start()
+  const ids = [1, 2, 3, 9]
+  const restart = async (some: number[], whileStopped?: () => Promise<unknown>): Promise<void> => {
+    for (const id of some) t.cluster.kill(id)
+    await whileStopped?.()
+    await t.run(Promise.all(some.map((id) => t.cluster.start(id))))
+  }
+  // A client that has seen later leader epochs would wait for them.
+  const write = async (value: string): Promise<string> => {
+    const { offset } = await t.run(t.cluster.client().producer().send(AT.topic, { value }))
+    await t.allRemote()
+    return `${offset}:${value}`
+  }
+  const written = [await write('old')]
+  const restores = ids.map((id) => takeSnapshot(t.cluster, id, '/kafka'))
+  for (let round = 0; round < 3; round++) await restart([1])
+  await write('abandoned')
+  await restart(ids, async () => {
+    for (const restore of restores) await restore()
+  })
+  written.push(await write('new'))
+  await restart([1], () => t.cluster.replaceDisk(1))
+  expect(await t.read()).toEqual(written)
 })

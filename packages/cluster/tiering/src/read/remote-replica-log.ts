@@ -74,11 +74,14 @@ export class RemoteReplicaLog implements RemoteLog {
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
     if (this.#partition.awaitsRemoteLog) {
-      return 'the log was lost, and is unavailable until the object store and the metadata of its segments can be read'
+      return 'the log has lost records, and is unavailable until the object store and the metadata of its segments can be read'
     }
     if (this.#gaps.length > 0) return this.#describeGaps()
     if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset) {
-      return `offset ${this.#lost.offset} cannot be read from the object store: ${this.#lost.message}`
+      const { offset, message } = this.#lost
+      const { topic, index } = this.#partition
+      const end = spanFrom(this.#log, this.#segments, offset)?.to ?? offset + 1
+      return `offset ${offset} cannot be read from the object store: ${message}. Restore the object, or discard it and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${end}`
     }
     if (this.uploadProblem !== null && this.#partition.isLeader) {
       return `segments cannot be uploaded: ${this.uploadProblem}`

@@ -7,11 +7,12 @@ import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts
 /**
  * Fills the gaps that a loss in `__remote_log_metadata` has left in a partition, from the manifests in the store. A
  * manifest is written last and deleted first, so its segment is complete. A log that was lost too has no lineage, and
- * gets all segments.
+ * needs `restoresAll`.
  */
 export async function restoreSegmentMetadata(
   { logger, store, topic }: TieringContext,
   partition: Partition,
+  { restoresAll = false } = {},
 ): Promise<void> {
   const log = partition.log!
   const segments = topic.segments.of(partition)
@@ -22,8 +23,7 @@ export async function restoreSegmentMetadata(
   for await (const segment of store.discover(segments.partition, isUnfinished)) {
     if (!partition.isLeader) return
     const end = commonEnd(log, segment)
-    const isWanted =
-      partition.awaitsRemoteLog || gaps.some(({ from, to }) => Math.max(from, segment.startOffset) < Math.min(to, end))
+    const isWanted = restoresAll || gaps.some(({ from, to }) => Math.max(from, segment.startOffset) < Math.min(to, end))
     if (isWanted) found.push(segment)
   }
   if (found.length === 0) return
