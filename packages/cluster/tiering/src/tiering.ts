@@ -188,6 +188,7 @@ export class Tiering {
         remote.verifier.verifyNext((segment) => repairSegment(this.#context, this.#quota, partition, segment)),
       )
     }
+    if (remote.isOldestCheckDue) this.#jobs.verification.add(`${key} (oldest)`, () => remote.checkOldestSegments())
     if (remote.isRecheckDue) this.#jobs.verification.add(`${key} (unreadable)`, () => remote.recheckLost())
   }
 

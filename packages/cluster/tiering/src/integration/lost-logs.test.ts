@@ -111,3 +111,21 @@ it('ignores the objects of a history that a restore of the whole cluster has aba
   await restart([1], () => t.cluster.replaceDisk(1))
   expect(await t.read()).toEqual(written)
 })
+
+it('a new leader reports its missing oldest objects before anyone reads them, with a remedy that works', async () => {
+  const t = await TieredCluster.start()
+  const written = await t.write(2)
+  await t.allRemote()
+  const oldest = [...t.bucket.objects.keys()]
+  written.push(...(await t.write(1)))
+  await t.allRemote()
+  await t.cluster.stop(1)
+  for (const key of oldest) t.bucket.objects.delete(key)
+  await t.run(t.cluster.start(1))
+  await t.pass(10_000)
+  expect(await t.problems()).toMatchObject([
+    { details: expect.stringMatching(/trim history -p 0 --before 6$/) as string },
+  ])
+  await t.run(t.admin.topics.deleteRecords({ ...AT, offset: 6 }))
+  expect([await t.read(), await t.problems()]).toEqual([written.slice(6), []])
+})

@@ -31,8 +31,8 @@ it.for([false, true])(
     await t.cluster.until(() => t.cluster.leaderOf(AT.topic) === 2)
     await t.pass(500)
     expect(t.log(2).localStartOffset).toBe(skips ? 19 : 13)
-    // A manifest and two indexes.
-    expect(t.bucket.calls.get).toBe(3)
+    // A manifest and two indexes, and the new leader's check of the oldest manifest.
+    expect(t.bucket.calls.get).toBe(4)
     expect(written.map((_, offset) => t.log().epochForOffset(offset))).toEqual(epochs)
     expect(await t.run(t.admin.transactions.producers(AT))).toEqual(producers)
     await t.restart(2)

@@ -50,7 +50,13 @@ export class RemoteReplicaLog implements RemoteLog {
   /** True if the store has no segments for `#gaps` either. */
   #areGapsLost = false
   /** The last fetch that found an object missing or damaged, until that offset is read or deleted. */
-  #lost: { readonly offset: number; readonly maxBytes: number; readonly message: string } | null = null
+  #lost: {
+    readonly offset: number
+    readonly maxBytes: number
+    readonly message: string
+    readonly end?: number
+  } | null = null
+  #oldestCheckedInEpoch = -1
 
   constructor(
     context: RemoteLogContext,
@@ -80,8 +86,8 @@ export class RemoteReplicaLog implements RemoteLog {
     if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset) {
       const { offset, message } = this.#lost
       const { topic, index } = this.#partition
-      const end = spanFrom(this.#log, this.#segments, offset)?.to ?? offset + 1
-      return `offset ${offset} cannot be read from the object store: ${message}. Restore the object, or discard it and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${end}`
+      const end = this.#lost.end ?? spanFrom(this.#log, this.#segments, offset)?.to ?? offset + 1
+      return `offset ${offset} cannot be read from the object store: ${message}. Restore the objects, or discard them and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${end}`
     }
     if (this.uploadProblem !== null && this.#partition.isLeader) {
       return `segments cannot be uploaded: ${this.uploadProblem}`
@@ -129,6 +135,29 @@ export class RemoteReplicaLog implements RemoteLog {
     )
   }
 
+  get isOldestCheckDue(): boolean {
+    return this.#partition.isLeader && this.#oldestCheckedInEpoch !== this.#partition.leaderEpoch
+  }
+
+  /** A restored cluster and a bucket's expiry rule both lack the oldest objects, which consumers seldom read. */
+  async checkOldestSegments(): Promise<void> {
+    const { leaderEpoch } = this.#partition
+    const missing: Span[] = []
+    for (const span of remoteSpans(this.#log, this.#segments, this.#log.logStartOffset)) {
+      if (await this.#context.store.has(span.segment)) break
+      missing.push(span)
+    }
+    this.#oldestCheckedInEpoch = leaderEpoch
+    if (missing.length === 0) return
+    this.#lost = {
+      offset: missing[0]!.from,
+      end: missing.at(-1)!.to,
+      maxBytes: 1,
+      message: 'its segment is missing. Check the bucket and the prefix',
+    }
+    this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
+  }
+
   /** Retries the read that has failed, so that a restored object is noticed even if no client reads it. */
   async recheckLost(): Promise<void> {
     const lost = this.#lost
@@ -174,7 +203,7 @@ export class RemoteReplicaLog implements RemoteLog {
     } catch (error) {
       admission.onServed(true)
       const { errorCode, message } = this.#reportFailure(error)
-      if (isLostObject(error)) {
+      if (isLostObject(error) && request.offset >= (this.#lost?.end ?? 0)) {
         this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
         this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
       }
