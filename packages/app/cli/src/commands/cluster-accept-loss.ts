@@ -41,9 +41,8 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
   const unaffected = selected.filter((name) => !losses.some((loss) => loss.name === name))
   if (unaffected.length > 0) throw new CliError(`no running broker reports a loss in ${unaffected.join(', ')}`)
   if (losses.length === 0) {
-    if (!(await rewindGroupsBeyondEnd(kafka, options)))
-      printNote('No running broker reports a loss. Nothing was changed.')
-    return
+    if (await rewindGroupsBeyondEnd(kafka, options)) return
+    return printNote('No running broker reports a loss. Nothing was changed.')
   }
 
   for (const { name, brokerId, loss } of losses) print(formatDataLoss(`${name} on broker ${brokerId}`, loss))

@@ -199,8 +199,8 @@ export class Partition {
    */
   get awaitsRemoteLog(): boolean {
     const { log } = this
-    if (log?.isTiered !== true || this.#leader === null || this.#searchedRemoteLogInEpoch === this.leaderEpoch)
-      return false
+    if (log?.isTiered !== true || this.#leader === null) return false
+    if (this.#searchedRemoteLogInEpoch === this.leaderEpoch) return false
     if (!isServing(log) || (log.endOffset > 0 && this.#registration.replicas.length > 1)) return false
     return this.#options.lostRanges?.().some(({ from }) => from >= log.endOffset) === true
   }

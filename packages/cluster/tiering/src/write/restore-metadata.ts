@@ -12,7 +12,7 @@ import { type RemoteSegment, SegmentState } from '../metadata/remote-segments.ts
 export async function restoreSegmentMetadata(
   { logger, store, topic }: TieringContext,
   partition: Partition,
-  { restoresAll = false } = {},
+  { restoresAll = false }: { readonly restoresAll?: boolean } = {},
 ): Promise<void> {
   const log = partition.log!
   const segments = topic.segments.of(partition)
