@@ -120,8 +120,10 @@ const SHORT_TIMEOUT_OPTIONS = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 }
 async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   const skipped = new Set<string>()
   const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
-  // Other problems can make coordinators unavailable, and a reported loss already covers its groups.
-  if (problems.length === 0) pushAll(problems, await groupProblems(kafka, skipped))
+  // Other problems can make coordinators unavailable, or are losses, whose acceptance moves the groups back.
+  if (problems.every(({ problem }) => ['hanging transaction', 'tiered storage'].includes(problem))) {
+    pushAll(problems, await groupProblems(kafka, skipped))
+  }
   if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
