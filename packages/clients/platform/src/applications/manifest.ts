@@ -125,6 +125,8 @@ export interface ManifestEntries {
   readonly staleRows: StaleRows | null
   /** Where the last rebuild that emptied them has left the start of its outputs. */
   readonly truncatedOutputs: TopicOffsets
+  /** The current version of a SQL server's query. */
+  readonly query?: unknown
 }
 
 const texts = v.array(v.string())
@@ -181,6 +183,7 @@ const EntriesSchema = v.object({
   inexact: v.nullish(v.string(), null),
   staleRows: v.nullish(v.object({ ends: topicOffsets, after: v.array(topicName), isDue: v.boolean() }), null),
   truncatedOutputs: v.nullish(topicOffsets, {}),
+  query: v.exactOptional(v.unknown()),
 })
 
 /** The topic of one application's manifest. The first write creates it. */

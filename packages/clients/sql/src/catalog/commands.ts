@@ -34,6 +34,7 @@ import { checkProperties, integerProperty } from './properties.ts'
 import { checkUpgrade, upgradedSources } from './query-changes.ts'
 import { hasRawKey, keyColumns, type Source, valueColumns } from './source.ts'
 import { incompatibleSourceChange } from './source-changes.ts'
+import { findStoredQuery } from './stored-query.ts'
 import { describeTopicConfigs, topicInspector } from './topic-inspector.ts'
 
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | QueryAction }>
@@ -83,7 +84,18 @@ async function draftForExistingState(
     await refuseChangedJoinMode({ ...query, applicationId }, environment)
     return dialect === DIALECT_VERSION ? command : commandInDialect({ ...command, query }, { dialect, applicationId })
   }
-  return command
+  const stored = await findStoredQuery(query, catalog, environment)
+  if (stored === null) return command
+  if (command.type === 'create') {
+    const create = statement as Create & Statement
+    const continued = await planUpgrade(stored, create, create.select!, catalog, environment)
+    return { ...command, source: continued.sink, query: continued }
+  }
+  const { text, select } = statement as InsertSelect & Statement
+  const { sources } = await planPersistent(text, select, catalog, environment, stored)
+  const continued = { ...stored, ...settingsOf(environment), statement: text, sources, sink: query.sink }
+  await withQuota(environment.cpu, () => checkUpgrade(stored, continued, environment.onProblem))
+  return { ...command, query: continued }
 }
 
 /**

@@ -33,6 +33,30 @@ it('replaces a pipeline on two servers without repeating or losing a record', as
   expect(await valuesOf(restarted, 'select * from sales')).toEqual(['EU,22,44', 'US,43,86'])
 }, 120_000)
 
+it('continues replaced queries and their readers when they are declared again without the command topic', async () => {
+  const { sql, kafka, first, another } = await setUp()
+  const orders = ORDERS.replace('total int', 'total int, note string')
+  const sales = SALES.replace(' from orders', ', sum(total) * 2 as twice from orders')
+  const readers = `create table regions as select region, total from sales;
+    create stream archive (id int key, region string, total int) with (kafka_topic = 'archive', partitions = 1, value_format = 'json');
+    insert into archive select id, region, total from orders;`
+  await sql.execute(ORDERS + SALES + readers + inserts('EU', 'EU', 'US'))
+  await sql.caughtUp()
+  await sql.execute(replacing(orders) + replacing(sales) + "insert into orders values (3, 'EU', 5, 'a')")
+  expect(await valuesOf(sql, 'select * from sales')).toEqual(['EU,8,16', 'US,3,'])
+  const applications = async (client: SqlClient) => (await queriesOf(client)).map(({ applicationId }) => applicationId)
+  const before = await applications(sql)
+
+  // A mirror copies everything but the statements.
+  await first.close()
+  await kafka.admin().topics.delete('_sql-commands')
+  const standby = new SqlClient(await another())
+  await standby.execute(orders + sales + readers + "insert into orders values (4, 'EU', 10, 'b')")
+  expect(await applications(standby)).toEqual(before)
+  expect(await valuesOf(standby, 'select * from regions')).toEqual(['EU,18', 'US,3'])
+  expect(await valuesOf(standby, 'select total from archive')).toEqual(['1', '10', '2', '3', '5'])
+}, 120_000)
+
 it('lets a replaced join select more columns of the rows that it has stored', async () => {
   const { sql } = await setUp()
   const taxed = 'create or replace stream taxed as select region, total from orders join regions on region = code;'

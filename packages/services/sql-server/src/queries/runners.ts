@@ -11,6 +11,7 @@ import {
   type PersistentQuery,
   RunningQuery,
   StoppedAtRecordError,
+  storeQuery,
   type TaskPool,
 } from '@ottla/sql'
 import type { CommandLog } from '../statements/command-log.ts'
@@ -194,6 +195,9 @@ class Runner {
         applicationServer: peers.address,
         askServer: (to, path) => peers.queryPeer(to, query.id, path),
       },
+    )
+    await storeQuery(environment().kafka, query).catch((error: Error) =>
+      onProblem(`cannot store the query beside its state, so it may not continue on a mirror: ${error.message}`),
     )
     if (this.#isStopped) return
     this.running = running
