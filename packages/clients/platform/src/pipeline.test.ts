@@ -56,3 +56,40 @@ test('follows the tables that a capture describes, and reports the readers of on
     { name: 'items', problem: 'shop no longer captures topic items', delayMs: null },
   ])
 })
+
+test('reports the readers of a SQL result as stopped while no query writes it', async () => {
+  await using cluster = await startKafka({ topics: ['orders', 'other'], sql: true })
+  await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+  const sql = async (ksql: string): Promise<void> => {
+    const headers = { 'content-type': 'application/json' }
+    const response = await fetch(`${cluster.sqlUrl}/ksql`, { method: 'POST', headers, body: JSON.stringify({ ksql }) })
+    expect(response.ok, await response.text()).toBe(true)
+  }
+  const connectors = {
+    shop: connector('source', {}),
+    copy: connector('sink', { topics: 'LARGE' }),
+    unrelated: connector('sink', { topics: 'OTHERS' }),
+  }
+  const expectProblems = (...expected: [string, string | null][]) =>
+    expect
+      .poll(
+        async () =>
+          (await describePipeline(kafka, 'shop', ['orders'], connectors)).map(({ type, problem }) => [type, problem]),
+        { timeout: 15_000 },
+      )
+      .toEqual([['source', null], ...expected])
+  await sql(`create stream orders (total int) with (kafka_topic = 'orders', value_format = 'json');
+    create stream other (total int) with (kafka_topic = 'other', value_format = 'json');
+    create stream others as select * from other;
+    create stream large as select * from orders where total > 10;`)
+  await expectProblems(['query', null], ['sink', null])
+
+  await sql('terminate all;')
+  await expectProblems(['sink', 'no query writes topic LARGE any more'])
+  await sql('drop stream large;')
+  await expectProblems(['sink', 'no query writes topic LARGE any more'])
+  await sql('create stream large as select * from orders where total > 20;')
+  await expectProblems(['query', null], ['sink', null])
+  await sql('drop stream large; create stream large as select * from other;')
+  await expectProblems()
+}, 60_000)

@@ -1,13 +1,26 @@
 /** Follows a source's topics through queries and applications to the sinks, and reports each part's state and delay. */
 import { Pattern } from '@ottla/base/pattern'
-import { isSqlGroup } from '@ottla/base/system-topics'
+import { isSqlGroup, SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
 import type { ConnectResponses } from '@ottla/client/connect-rest'
-import { type Application, findApplications, readersOf } from './applications/applications.ts'
-import { describeInexact, memberHosts } from './applications/manifest.ts'
+import * as v from 'valibot'
+import { type Application, type Applications, findApplications, readersOf } from './applications/applications.ts'
+import { describeInexact, memberHosts, unlessUnreadable } from './applications/manifest.ts'
+import { TopicStore } from './store/topic-store.ts'
 import { readTableDescriptors } from './table-descriptors.ts'
 
 type Connector = ConnectResponses['expanded'][string]
+
+const namedTopic = v.object({ topic: v.string() })
+/** An entry of the SQL server's command topic that has run `create ... as select`. */
+const createdQuery = v.object({
+  command: v.object({
+    type: v.literal('create'),
+    query: v.object({ applicationId: v.string(), sources: v.array(namedTopic), sink: namedTopic }),
+  }),
+})
+
+type LoggedQuery = v.InferOutput<typeof createdQuery>['command']['query']
 
 export interface PipelinePart {
   readonly name: string
@@ -38,15 +51,8 @@ export async function describePipeline(
   const tables = descriptors.flatMap(([topic, { connector }]) => (connector === source ? topic : []))
   const outputs = tables.length > 0 ? tables : topics
   const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
-  const reached = new Set([...outputs, ...topics])
-  const readers = new Set<Application>()
-  // The iteration also visits the topics that it adds.
-  for (const topic of reached) {
-    for (const application of await readersOf(kafka, applications, topic)) {
-      readers.add(application)
-      for (const output of application.manifest.outputs) reached.add(output)
-    }
-  }
+  const ended = await findEndedQueries(kafka, applications)
+  const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
   for (const { id, manifest, inexact } of readers) {
     const isRunning = (await memberHosts(kafka, id)).length > 0
     parts.push({
@@ -72,12 +78,53 @@ export async function describePipeline(
     parts.push({ name, type: 'sink', inputs, outputs: [], problem: connectorProblem(connector), delayMs: lagMs })
   }
   const abandoned = topics.filter((topic) => tables.length > 0 && !descriptors.some(([name]) => name === topic))
+  const staleReasons = new Map(abandoned.map((topic) => [topic, `${source} no longer captures topic ${topic}`]))
+  for (const { topic } of ended.map(({ sink }) => sink).filter(({ topic }) => !outputs.includes(topic))) {
+    staleReasons.set(topic, `no query writes topic ${topic} any more`)
+  }
   const checked = parts.map((part) => {
-    const topic = part.inputs.find((input) => abandoned.includes(input))
-    if (topic === undefined) return part
-    return { ...part, problem: part.problem ?? `${source} no longer captures topic ${topic}`, delayMs: null }
+    const [reason] = part.inputs.flatMap((input) => staleReasons.get(input) ?? [])
+    return reason === undefined ? part : { ...part, problem: part.problem ?? reason, delayMs: null }
   })
   return checked.map((part, index) => ({ ...part, delayMs: totalDelay(checked, index) }))
+}
+
+/** The topics and the applications downstream of `topics`. */
+async function follow(
+  kafka: Kafka,
+  topics: readonly string[],
+  applications: Applications,
+  ended: readonly LoggedQuery[],
+): Promise<{ reached: Set<string>; readers: Set<Application> }> {
+  const reached = new Set(topics)
+  const readers = new Set<Application>()
+  // The iteration also visits the topics that it adds.
+  for (const topic of reached) {
+    for (const application of await readersOf(kafka, applications, topic)) {
+      readers.add(application)
+      for (const output of application.manifest.outputs) reached.add(output)
+    }
+    for (const { sources, sink } of ended) {
+      if (sources.some((input) => input.topic === topic)) reached.add(sink.topic)
+    }
+  }
+  return { reached, readers }
+}
+
+/**
+ * The last query of each result that nothing writes now. Ending a query deletes its manifest, so only the command topic
+ * still links the result to its sources. Finds only what the user's ACLs reveal.
+ */
+async function findEndedQueries(kafka: Kafka, { declared, undeclared }: Applications): Promise<LoggedQuery[]> {
+  const parse = (json: unknown) => v.parse(createdQuery, json).command.query
+  const store = new TopicStore(kafka, { topic: SQL_COMMANDS_TOPIC, prefix: 'command ', parse })
+  const queries = (await unlessUnreadable(store.read()))?.values() ?? []
+  const lastByResult = new Map(Array.from(queries, (query) => [query.sink.topic, query]))
+  return [...lastByResult.values()].filter(
+    ({ applicationId, sink }) =>
+      !declared.some(({ manifest }) => manifest.outputs.includes(sink.topic)) &&
+      !undeclared.some(({ id }) => id === applicationId),
+  )
 }
 
 /** Results keep the timestamps of their inputs, so the delays along a path overlap instead of adding up. */

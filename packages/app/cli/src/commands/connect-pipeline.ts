@@ -15,6 +15,7 @@ export function addPipelineCommand(parent: Command): void {
       `
 The delay is the age of the oldest captured record that has not passed a part. It follows the committed offsets, which a
 sink updates every offset.flush.interval.ms. The command exits with 10 if a part is stopped or waiting.
+Finding the readers of a terminated SQL query requires READ on the topic _sql-commands.
 
 Example:
   ottla connect pipeline shop-changes`,
