@@ -100,9 +100,11 @@ export function upgradedSources(
   })
 }
 
-function upgradeError({ id }: PersistentQuery, problem: string): SqlError {
+function upgradeError({ id, sink: { name, topic } }: PersistentQuery, problem: string): SqlError {
+  // A topic with a name of its own may have other writers, and a new query can take it over.
+  const deletion = topic === name ? `, and then delete its results with \`ottla topic delete ${topic}\`` : ''
   return new SqlError(
-    `${id} cannot be replaced in place: ${problem}. Use another name, or terminate ${id} first, which discards its state and offsets`,
+    `${id} cannot be replaced in place: ${problem}. Use another name, or terminate ${id} first, which discards its state and offsets${deletion}`,
   )
 }
 
