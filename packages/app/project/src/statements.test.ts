@@ -152,6 +152,51 @@ it('replaces a changed statement in place, refuses one that its state does not f
   expect(await apply([ORDERS], '--prune')).toMatchObject({ code: 0, out: '' })
 })
 
+it('replaces the queries downstream of a widened column', async () => {
+  await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE, SUMS) })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  const widened = projectWith(ORDERS.replace('total int', 'total bigint'), LARGE, SUMS)
+  expect((await output('apply', '-f', widened)).match(/(?<=^~ update ).*/gm)).toEqual([
+    'stream ORDERS',
+    'stream LARGE',
+    'table SUMS',
+  ])
+  await kafka.producer().send('orders', { key: 'a', value: '{"total":5000000000}' })
+  await expect.poll(() => output('sql', 'select total from sums', '-o', 'jsonl')).toBe('{"TOTAL":5000000000}\n')
+  expect(await run('apply', '-f', widened)).toMatchObject({ code: 0, out: '' })
+})
+
+it('replaces a failed query and gives the reason, instead of reporting a match', async () => {
+  await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE) })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  const widened = ORDERS.replace('total int', 'total bigint')
+  await output('apply', '-f', projectWith(widened))
+  await kafka.producer().send('orders', { key: 'a', value: '{"total":5000000000}' })
+  await expect.poll(() => output('sql', 'show queries'), { timeout: 15_000 }).toContain('ERROR')
+  const { err } = await run('apply', '-f', projectWith(widened, LARGE))
+  expect(err).toMatch(/CSAS_LARGE_\d+ has failed.*5000000000/)
+  expect(err).not.toContain('matches')
+  await expect
+    .poll(async () => (await run('sql', 'select total from large', '-o', 'jsonl')).out, { timeout: 15_000 })
+    .toBe('{"TOTAL":5000000000}\n')
+}, 60_000)
+
+it('names every step that a query needs to start over', async () => {
+  await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE, SUMS) })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  await kafka.producer().send('orders', { key: 'a', value: '{"total":20}' })
+  await expect.poll(() => output('sql', 'select total from sums', '-o', 'jsonl')).toBe('{"TOTAL":20}\n')
+  const changed = projectWith(ORDERS, LARGE, SUMS.replace('sum(', 'max('))
+  const { err } = await run('apply', '-f', changed)
+  expect(err).toContain('`ottla topic delete SUMS`')
+  await output('sql', /terminate \w+/.exec(err)![0])
+  await output('topic', 'delete', 'SUMS', '--yes')
+  expect(await run('apply', '-f', changed)).toMatchObject({ code: 0 })
+})
+
 it('reads a script with any line ends and an extension in capitals, and names it in errors', async () => {
   const dir = scratchDir()
   const read = (...lines: string[]) => {

@@ -1,7 +1,7 @@
 import { sleep } from '@ottla/base'
 import { partial } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
-import { SCHEMA_TYPES, sourceNamesOf } from '@ottla/sql'
+import { SCHEMA_TYPES, type Source, sourceNamesOf, typeText } from '@ottla/sql'
 import { SqlClient, SqlServerError } from '@ottla/sql/client'
 import type { Project } from '../read/project.ts'
 import { asReplacement, type DeclaredStatement, inputsOf, isSameDefinition } from '../read/statements.ts'
@@ -21,11 +21,17 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
   const queries = shown?.['@type'] === 'queries' ? shown.queries : []
   const sinks = queries.flatMap((query) => query.sinks)
   const pending = new Set<string>()
+  const retyped = new Set<string>()
   for (const statement of statements) {
     const { location, name, create, settings } = statement
     const existing = sources.find((source) => source.name === name)
     const isComplete = create.select === null || sinks.includes(name)
-    if (existing !== undefined && isComplete && isSameDefinition(existing.statement, create.text)) continue
+    // A query keeps the column types with which it was planned until it is replaced, even by the same text.
+    if (isRetyped(statement, existing, retyped)) retyped.add(name)
+    const failed = queries.find((query) => query.state === 'ERROR' && query.queryString === existing?.statement)
+    if (failed !== undefined) draft.notes.push(`${failed.id} has failed, and may fail again: ${failed.error}`)
+    const isCurrent = isComplete && failed === undefined && !retyped.has(name)
+    if (existing !== undefined && isCurrent && isSameDefinition(existing.statement, create.text)) continue
     // A new query keeps its text, from which it derives the application id of any state that the cluster has.
     const text = existing === undefined ? create.text : asReplacement(create.text)
     const isPlannable = inputsOf(statement).every(
@@ -53,6 +59,14 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
     draft.changes.push({ action: 'delete', kind, name, details, apply: () => drop(sql, kind, name) })
   }
   return queries.flatMap((query) => (dropped.some(({ name }) => query.sinks.includes(name)) ? query.applicationId : []))
+}
+
+/** True if the statement changes the type of a column, or reads one of `retyped`. */
+function isRetyped(statement: DeclaredStatement, existing: Source | undefined, retyped: ReadonlySet<string>): boolean {
+  if (inputsOf(statement).some((input) => retyped.has(input))) return true
+  return statement.create.columns.some(({ name, type }) =>
+    existing?.columns.some((old) => old.name === name && typeText(old.type) !== typeText(type)),
+  )
 }
 
 function drop(sql: SqlClient, kind: string, name: string): Promise<unknown> {
