@@ -214,7 +214,9 @@ export class DataLossMonitor {
     const replica = [...replicas.all()].find(({ name }) => name === entry?.partition)
     if (!this.#isRunning) return 'the broker is starting or shutting down'
     if (entry === undefined || replica === undefined) return 'the loss report has changed or was already accepted'
-    if (replica.awaitsRemoteLog) return 'the partition is still looking for its records in the object store'
+    if (replica.awaitsRemoteLog && !replica.lacksRemoteObjects) {
+      return 'the partition is still looking for its records in the object store'
+    }
     const { partition, ranges, salvage } = entry
     if (salvage !== undefined) {
       losses.setStatus(entry, 'accepted')

@@ -79,6 +79,8 @@ export class Partition {
   readonly bytesIn: TrafficMeter = new TrafficMeter()
   /** Bytes that consumers have fetched from this replica. Replication is excluded. */
   readonly bytesOut: TrafficMeter = new TrafficMeter()
+  /** Set if the search of `awaitsRemoteLog` finds segments only in the metadata. Accepting the loss then ends it. */
+  lacksRemoteObjects = false
   readonly #options: PartitionOptions
   #hasFollowed = false
   #searchedRemoteLogInEpoch: number | null = null

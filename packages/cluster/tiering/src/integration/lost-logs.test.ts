@@ -54,9 +54,29 @@ it.for([
   ])
 })
 
-it('starts at offset 0 if the objects are lost too', async () => {
-  const { t } = await loseLogs([1], replaceDisk, ({ bucket }) => bucket.objects.clear())
-  expect((await t.write(1))[0]).toMatch(/^0:/)
+it.for(['return', 'are given up'])('waits while the store is empty, until its objects %s', async (outcome) => {
+  let objects = new Map<string, never>()
+  const { t, uploaded } = await loseLogs([1], replaceDisk, ({ bucket }) => {
+    objects = new Map(bucket.objects as Map<string, never>)
+    bucket.objects.clear()
+  })
+  const writing = t.producer.send(AT.topic, { value: 'later' })
+  await t.pass(20_000)
+  const { id } = (await losses(t)).find(({ topic }) => topic === AT.topic)!
+  if (outcome === 'return') for (const [key, object] of objects) t.bucket.objects.set(key, object)
+  else await t.run(t.admin.cluster.acceptDataLoss(1, id))
+  await t.run(writing)
+  expect(await t.read()).toEqual(outcome === 'return' ? [...uploaded, '6:later'] : ['0:later'])
+})
+
+it('uploads nothing to a store that has lost the earlier segments, such as an empty mount point', async () => {
+  const t = await TieredCluster.start()
+  await t.write(2)
+  await t.allRemote()
+  t.bucket.objects.clear()
+  await t.write(2)
+  await t.pass(10_000)
+  expect([t.bucket.objects.size, t.log().localStartOffset]).toEqual([0, 6])
 })
 
 it('stays unavailable while the object store is down, and says why', async () => {

@@ -27,6 +27,7 @@ it.for([false, true])(
     const producers = await t.run(t.admin.transactions.producers(AT))
     const epochs = written.map((_, offset) => t.log().epochForOffset(offset))
 
+    t.bucket.calls.get = 0
     await t.run(t.admin.replicas.reassign({ ...AT, replicas: [2] }))
     await t.cluster.until(() => t.cluster.leaderOf(AT.topic) === 2)
     await t.pass(500)

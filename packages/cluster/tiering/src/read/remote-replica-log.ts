@@ -79,6 +79,9 @@ export class RemoteReplicaLog implements RemoteLog {
       return 'the topic is not tiered, but has remote segments. If its config was lost, set remote.storage.enable=true instead of accepting a loss, and local.retention.ms=1 until the records are readable'
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
+    if (this.#partition.awaitsRemoteLog && this.#partition.lacksRemoteObjects) {
+      return `the log has lost records, and ${this.#context.store.urlOf(this.#partition)} lacks its segments. Mount or restore them. Accepting the loss gives them up for good`
+    }
     if (this.#partition.awaitsRemoteLog) {
       return 'the log has lost records, and is unavailable until the object store and the metadata of its segments can be read'
     }

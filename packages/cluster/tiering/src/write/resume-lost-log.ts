@@ -39,6 +39,7 @@ async function findRemoteEnd(
   // The earliest loss of an empty log begins at its former start, if a checkpoint has preserved that.
   const lossStart = minOf(broker.replicas.logs.losses.of(partition.name).map(({ ranges }) => ranges[0]?.from ?? 0))
   const logStartOffset = Math.max(firstRemote, endOffset === 0 ? lossStart : log.logStartOffset)
+  let missing: RemoteLogError | null = null
   for (const start of starts) {
     const { offset } = start
     try {
@@ -48,7 +49,11 @@ async function findRemoteEnd(
       return { ...history, offset, logStartOffset: Math.min(offset, logStartOffset) }
     } catch (error) {
       if (!(error instanceof RemoteLogError && error.errorCode === ErrorCode.CORRUPT_MESSAGE)) throw error
+      missing = error
     }
   }
-  return null
+  if (missing === null) return null
+  // The store may only be unmounted, so giving up its segments is left to an operator.
+  partition.lacksRemoteObjects = true
+  throw missing
 }

@@ -19,7 +19,6 @@ export class Uploads {
   readonly #partition: Partition
   /** The failed upload whose id the retry reuses. Otherwise a store outage would flood the metadata topic. */
   #unfinished: RemoteSegment | null = null
-  #isStoreChecked = false
 
   constructor(context: TieringContext, quota: StoreQuota, partition: Partition) {
     this.#context = context
@@ -36,7 +35,6 @@ export class Uploads {
     if (local === undefined || !(await this.#isDue(local))) return false
     metrics.mark(topic, 'RemoteCopyRequestsPerSec')
     try {
-      await this.#checkStore()
       await local.withFiles((files) => this.#upload(local, files))
     } catch (error) {
       // Retention or a new leader has made the upload needless.
@@ -69,19 +67,17 @@ export class Uploads {
     return ageMs < 0 || ageMs >= copyLagMs
   }
 
-  /** A wrong bucket or prefix would split the partition across two locations, and no configuration could read both. */
+  /** A wrong bucket or prefix, or a mount that has gone, would split the partition across two locations. */
   async #checkStore(): Promise<void> {
-    if (this.#isStoreChecked) return
     const { store, topic } = this.#context
     const earlier = [...topic.segments.of(this.#partition).finishedAfter(this.#partition.log!.logStartOffset)]
     const last = earlier.at(-1)
     if (last !== undefined && !(await store.has(last)) && !(await store.has(earlier[0]!))) {
       const { topic: name, index } = this.#partition
       throw new Error(
-        `cannot upload: ${store.url} does not contain the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
+        `cannot upload: ${store.url} does not contain the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, mount their volume, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
       )
     }
-    this.#isStoreChecked = true
   }
 
   async #upload(local: LocalSegment, files: SegmentFiles): Promise<void> {
@@ -95,6 +91,7 @@ export class Uploads {
     const segment = isRetry ? previous : this.#describe(local, files)
     this.#unfinished = segment
     if (!isRetry) await topic.write([segment], SegmentState.COPY_STARTED)
+    await this.#checkStore()
     const read: SegmentFiles['log']['read'] = async (range) => {
       await this.#quota.acquire(range.length, () => this.#isAllowed())
       return await files.log.read(range)
