@@ -39,6 +39,9 @@ it('moves back the groups that would skip the records at reused offsets', async 
   await write(3)
   await readUpTo('later', 5)
 
+  const drain = await run('cluster', 'drain', '5', '--dry-run', '-b', cluster.broker(1).address)
+  expect(drain.err).toContain('orders-0 has lost records')
+
   const command = ['cluster', 'accept-loss', '-b', cluster.broker(1).address]
   expect(await output(...command, '--dry-run')).toMatch(/ahead +orders-0 +4 +2\n.*manual +orders-0 +3 +2\n/)
   expect(await offsets()).toEqual([1, 4, 3, 5])

@@ -44,6 +44,8 @@ type GoalsOf = (layout: ClusterLayout, admin: Admin) => PlanGoals | Promise<Plan
 
 const DEFAULT_MB_PER_SECOND = 50
 const MIN_ISR_CONFIG = 'min.insync.replicas'
+const LOST_BROKER_REMEDY =
+  'If their disks are lost, delete the topic, or start an empty node with the same node.id and accept the loss'
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 export function addRebalanceCommand(command: Command): void {
@@ -150,6 +152,7 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
     const goals = await goalsOf(layout, admin)
     if (goals.drain?.length) await requireAllTopicsVisible(admin, 'drain a broker')
     const { moves, problems } = planMoves(layout, goals)
+    await refuseUnacceptedLosses(admin, moves)
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
     for (const { message } of problems) printNote(`Warning: ${message}.`)
     if (moves.length === 0) {
@@ -172,8 +175,23 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
       printNote('Removed the throttle of an earlier run.')
     }
     const unsolved = problems.find(({ kind }) => kind === 'offline' || kind === 'unreplaced')
-    if (unsolved !== undefined) throw new CliError(`the reassignment is incomplete: ${unsolved.message}`)
+    if (unsolved === undefined) return
+    const remedy = unsolved.kind === 'offline' ? `. ${LOST_BROKER_REMEDY}` : ''
+    throw new CliError(`the reassignment is incomplete: ${unsolved.message}${remedy}`)
   })
+}
+
+/** The report of a loss belongs to one replica, and would vanish with it. */
+async function refuseUnacceptedLosses(admin: Admin, moves: readonly Move[]): Promise<void> {
+  const shrinking = moves.filter(({ replicas, target }) => replicas.some((id) => !target.includes(id)))
+  if (shrinking.length === 0) return
+  const targets = new Map(shrinking.map(({ topic, partition, target }) => [`${topic}-${partition}`, target]))
+  for (const { brokerId, replicas } of (await partial(admin.cluster.logDirectories())).succeeded) {
+    for (const { topic, partition, dataLosses } of replicas) {
+      if (dataLosses === undefined || targets.get(`${topic}-${partition}`)?.includes(brokerId) !== false) continue
+      throw new CliError(`${topic}-${partition} has lost records. First run \`ottla cluster accept-loss\``)
+    }
+  }
 }
 
 /** Some moves only drop a replica or change the leader, and copy nothing. */
