@@ -76,7 +76,7 @@ it.each([
     Object.assign(current.get(reportedName('id', 0))!, now.report)
     return promotion.blockedReason(
       Object.assign(pass, { link: now.link }),
-      { offsets: { list } } as unknown as Admin,
+      { offsets: { list }, topics: { describe: async () => [] } } as unknown as Admin,
       current,
     )
   }
