@@ -54,25 +54,3 @@ it('moves back the groups that would skip the records at reused offsets', async 
   expect(await offsets()).toEqual([1, 2, 2, 5])
   expect((await run(...command)).err).toContain('No running broker reports a loss')
 }, 120_000)
-
-it('health names a group that is beyond the end of a partition, and accept-loss moves it back', async () => {
-  await using cluster = await startKafka({ topics: [{ name: 'orders', partitions: 2 }] })
-  await using kafka = new Kafka({ brokers: cluster.brokers })
-  const { groups } = kafka.admin()
-  const client = ['-b', cluster.broker(1).address]
-  for (const partition of [0, 0, 1, 1]) await kafka.producer().send('orders', { partition, value: 'order' })
-  await groups.commit('billing', [
-    { ...ORDERS, offset: 5 },
-    { ...ORDERS, partition: 1, offset: 1 },
-  ])
-  await groups.commit('current', { ...ORDERS, offset: 2 })
-
-  const health = await run('cluster', 'health', ...client)
-  expect([health.code, health.out.trim().split('\n').slice(1)]).toEqual([
-    10,
-    [expect.stringMatching(/orders-0 +group ahead +ends at offset 2, but group billing is at 5/)],
-  ])
-  await output('cluster', 'accept-loss', '--yes', ...client)
-  expect((await groups.committed('billing')).map(({ offset }) => offset)).toEqual([2, 1])
-  await output('cluster', 'health', ...client)
-}, 60_000)

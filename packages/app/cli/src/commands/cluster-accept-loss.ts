@@ -6,7 +6,7 @@ import { addClusterOptions, type ClusterOptions, withKafka } from '../connection
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../output/data-loss.ts'
 import { pluralize, print, printNote, printRows } from '../output/print.ts'
-import { findGroupsBeyondEnd, findSkippingGroups, type GroupRewind } from './skipping-groups.ts'
+import { findSkippingGroups, type GroupRewind } from './skipping-groups.ts'
 
 export function addAcceptLossCommand(command: Command): void {
   addClusterOptions(
@@ -40,10 +40,7 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
   }
   const unaffected = selected.filter((name) => !losses.some((loss) => loss.name === name))
   if (unaffected.length > 0) throw new CliError(`no running broker reports a loss in ${unaffected.join(', ')}`)
-  if (losses.length === 0) {
-    if (await rewindGroupsBeyondEnd(kafka, options)) return
-    return printNote('No running broker reports a loss. Nothing was changed.')
-  }
+  if (losses.length === 0) return printNote('No running broker reports a loss. Nothing was changed.')
 
   for (const { name, brokerId, loss } of losses) print(formatDataLoss(`${name} on broker ${brokerId}`, loss))
   print(ACCEPTANCE_EFFECTS)
@@ -75,21 +72,6 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
     }
   }
   if (failures.length > 0) throw new CliError(`some losses could not be accepted:\n  ${failures.join('\n  ')}`)
-}
-
-/** Resolves to false if there are none. */
-async function rewindGroupsBeyondEnd(kafka: Kafka, options: ConfirmOptions): Promise<boolean> {
-  const rewinds = await findGroupsBeyondEnd(kafka).catch(asKafkaError)
-  if (rewinds instanceof KafkaError) printNote(`warning: ${uncheckedGroups(rewinds)}`)
-  if (rewinds instanceof KafkaError || rewinds.length === 0) return false
-  printRewinds(rewinds)
-  if (!(await confirmChange(`${pluralize(rewinds.length, 'offset')} will be moved back`, options))) return true
-  for (const rewind of rewinds) {
-    const reason = await rewindGroups(kafka, rewind, [rewind])
-    if (reason !== null) throw new CliError(reason)
-  }
-  printNote('The groups continue at these offsets.')
-  return true
 }
 
 function asKafkaError(error: unknown): KafkaError {

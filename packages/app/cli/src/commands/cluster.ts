@@ -1,7 +1,6 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 
 import { formatAddress } from '@ottla/base'
-import { pushAll } from '@ottla/base/arrays'
 import { isUnavailableApi, type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { checkHealth, type HealthProblem } from '@ottla/platform'
@@ -23,7 +22,6 @@ import { addCheckMigrationCommand } from './cluster-check-migration.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUncleanCommand } from './cluster-elect.ts'
 import { addDrainCommand, addRebalanceCommand } from './cluster-moves.ts'
-import { findGroupsBeyondEnd } from './skipping-groups.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -120,10 +118,6 @@ const SHORT_TIMEOUT_OPTIONS = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 }
 async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   const skipped = new Set<string>()
   const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
-  // Other problems can make coordinators unavailable, or are losses, whose acceptance moves the groups back.
-  if (problems.every(({ problem }) => ['hanging transaction', 'tiered storage'].includes(problem))) {
-    pushAll(problems, await groupProblems(kafka, skipped))
-  }
   if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
@@ -139,20 +133,6 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   if (problems.length > 0) {
     throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY_EXIT_CODE })
   }
-}
-
-async function groupProblems(kafka: Kafka, skipped: Set<string>): Promise<HealthProblem[]> {
-  const rewinds = await findGroupsBeyondEnd(kafka).catch((error: unknown) => {
-    if (!(error instanceof KafkaError)) throw error
-    skipped.add(`groups (${error.code})`)
-    return []
-  })
-  return rewinds.map(({ groupId, topic, partition, committed, offset }) => ({
-    kind: 'partition',
-    subject: `${topic}-${partition}`,
-    problem: 'group ahead',
-    details: `ends at offset ${offset}, but group ${groupId} is at ${committed}, and would skip new records. Run \`ottla cluster accept-loss\``,
-  }))
 }
 
 const MAX_PARTITION_ROWS = 10
