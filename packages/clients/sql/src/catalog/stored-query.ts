@@ -32,7 +32,8 @@ export async function findStoredQuery(
     if (known.has(applicationId) || applicationId !== applicationIdOf(sink.topic, applicationId.slice(-8))) continue
     if ((await groups.committed(applicationId)).length === 0) continue
     const stored = (await new ManifestStore(runner, applicationId).read()).query as PersistentQuery | undefined
-    if (typeof stored?.statement !== 'string') continue
+    // The continued query keeps the stored name, which must be the one that the author has declared.
+    if (typeof stored?.statement !== 'string' || stored.sink.name !== sink.name) continue
     if (definitionOf(stored.statement) === definitionOf(statement)) return { ...stored, id, applicationId }
   }
   return null
