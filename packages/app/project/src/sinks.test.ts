@@ -23,7 +23,7 @@ async function setUp() {
   const dir = scratchDir()
   const cluster = await startKafka({ connect: true, sql: true })
   const kafka = new Kafka({ brokers: cluster.brokers })
-  const reports = new DatabaseSync(join(dir, 'reports.db'), { timeout: 5000 })
+  const reports = new DatabaseSync(join(dir, 'reports.db'))
   onTestFinished(async () => {
     reports.close()
     await kafka.close()

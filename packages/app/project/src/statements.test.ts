@@ -96,7 +96,7 @@ it('moves an existing source to the registry that is named, as after a restore',
 it('derives connectors from their URLs, as `ottla connect create` does', async () => {
   const dir = scratchDir()
   using shop = new DatabaseSync(join(dir, 'shop.db'))
-  using reports = new DatabaseSync(join(dir, 'reports.db'), { timeout: 5000 })
+  using reports = new DatabaseSync(join(dir, 'reports.db'))
   shop.exec("CREATE TABLE sales (id integer PRIMARY KEY, region text); INSERT INTO sales VALUES (1, 'EU'), (2, 'EU')")
   const apply = (source: string, ...args: string[]) => {
     const yaml = `connectors:

@@ -16,6 +16,9 @@ import { output, run } from '../commands.test-support.ts'
 
 const WAIT = { timeout: 30_000, interval: 20 }
 
+/** The connectors run on this thread, so a busy timeout would keep them from releasing their lock. */
+const exec = (database: DatabaseSync, sql: string): Promise<void> => vi.waitFor(() => database.exec(sql), WAIT)
+
 async function start(): Promise<{ dir: string; service: LazyService; kafka: Kafka }> {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-connect-'))
   const broker = await startKafka()
@@ -102,7 +105,7 @@ it('a copy of a table also deletes rows, if the keys of the records are its prim
     ['plain', String, [2, 3], ['--key-fields', 'id']],
     ['other', (id: number) => String(3 - id), [1, 2, 3], ['--key-format', 'none']],
   ] as const) {
-    database.exec(`PRAGMA busy_timeout = 30000; CREATE TABLE ${topic} (id INTEGER PRIMARY KEY)`)
+    await exec(database, `CREATE TABLE ${topic} (id INTEGER PRIMARY KEY)`)
     const row = (id: number) => ({ key: keyOf(id), value: `{"id":${id}}`, partition: 0 })
     await kafka.producer().sendBatch(topic, [row(1), row(2), { ...row(1), value: null }, row(3)])
     expect((await run('connect', 'create', file, '--topics', topic)).err).toContain('add --key-fields id')
@@ -120,9 +123,9 @@ it('a copy of a table also deletes rows, if the keys of the records are its prim
 it('a copy stops if its table is emptied by hand, but not if it is empty because rows were rejected', async () => {
   const { dir, kafka } = await start()
   const file = join(dir, 'copy.db')
-  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  using database = new DatabaseSync(file)
   const copy = async (name: string, ids: readonly number[], ...settings: readonly string[]): Promise<void> => {
-    database.exec(`CREATE TABLE ${name} (id INTEGER PRIMARY KEY CHECK (id > 0))`)
+    await exec(database, `CREATE TABLE ${name} (id INTEGER PRIMARY KEY CHECK (id > 0))`)
     await kafka.admin().topics.create({ name, partitions: 1, configs: { 'cleanup.policy': 'compact' } })
     for (const id of ids) await kafka.producer().send(name, { key: `{"id":${id}}`, value: `{"id":${id}}` })
     await output('connect', 'create', file, '--topics', name, '--key-format', 'json', ...settings)
@@ -130,7 +133,7 @@ it('a copy stops if its table is emptied by hand, but not if it is empty because
   }
   await copy('tolerant', [-1, 1], 'errors.tolerance=all', 'consumer.override.max.poll.records=1')
   await copy('emptied', [1])
-  database.exec('DELETE FROM emptied')
+  await exec(database, 'DELETE FROM emptied')
   await kafka.producer().send('emptied', { key: '{"id":2}', value: '{"id":2}' })
   await expect
     .poll(async () => (await run('connect', 'status', 'emptied-to-copy')).out, WAIT)
@@ -192,7 +195,7 @@ it('names a record that does not fit the format, instead of choosing another for
 it('plans the same copy whatever the records contain, and keeps it when the command is repeated', async () => {
   const { dir, kafka } = await start()
   const file = join(dir, 'copy.db')
-  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  using database = new DatabaseSync(file)
   database.exec('CREATE TABLE items (id INTEGER PRIMARY KEY, name TEXT)')
   await kafka.admin().topics.create({ name: 'items', partitions: 1, configs: { 'cleanup.policy': 'compact' } })
   const create = (...args: string[]) => output('connect', 'create', file, '--topics', 'items', '--omit-fields', ...args)
@@ -211,7 +214,7 @@ it('plans the same copy whatever the records contain, and keeps it when the comm
 it('--omit-fields also covers the properties that a JSON Schema does not declare', async () => {
   const { dir, kafka } = await start()
   const file = join(dir, 'copy.db')
-  using database = new DatabaseSync(file, { timeout: WAIT.timeout })
+  using database = new DatabaseSync(file)
   database.exec('CREATE TABLE items (id INTEGER PRIMARY KEY)')
   const value = json(
     { type: 'object', properties: { id: { type: 'integer' } } },
@@ -345,7 +348,7 @@ it('plans a sink whose schema registry requires a login', async () => {
   }
   // The format of an empty topic comes from its source, whose secrets the worker redacts.
   await expectPlan()
-  database.exec('INSERT INTO orders VALUES (1)')
+  await exec(database, 'INSERT INTO orders VALUES (1)')
   await expect.poll(() => kafka.admin().offsets.list('shop-orders', 'end'), WAIT).toMatchObject([{ offset: 1 }])
   await expectPlan()
 })

@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { openTableDescriptors } from '@ottla/platform'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { startConnect, WAIT } from '../connect.test-support.ts'
 
 type Id = number | null
@@ -11,11 +11,13 @@ const KEY_SCHEMA = { type: 'struct', fields: [{ field: 'id', type: 'int32', opti
 async function setUp(existingIds: readonly Id[] = []) {
   const connect = await startConnect()
   const { kafka, ask, dir } = connect
-  const database = new DatabaseSync(join(dir, 'copy.db'), { timeout: 10_000 })
+  const database = new DatabaseSync(join(dir, 'copy.db'))
   onTestFinished(() => database.close())
   database.exec('CREATE TABLE rows (id int UNIQUE)')
-  const insert = (id: Id): unknown => database.prepare('INSERT INTO rows VALUES (?)').run(id)
-  for (const id of existingIds) insert(id)
+  // The sink runs on this thread, so a busy timeout would keep it from releasing its lock.
+  const exec = (sql: string): Promise<void> => vi.waitFor(() => database.exec(sql), WAIT)
+  const insert = (id: Id): Promise<void> => exec(`INSERT INTO rows VALUES (${id})`)
+  for (const id of existingIds) await insert(id)
   const config = {
     'connector.class': 'JdbcSink',
     'connection.url': `jdbc:sqlite:${join(dir, 'copy.db')}`,
@@ -36,7 +38,7 @@ async function setUp(existingIds: readonly Id[] = []) {
   return {
     ...connect,
     config,
-    database,
+    exec,
     insert,
     send,
     declare: (settings = {}) => ask('PUT', '/connectors/copy/config', { ...config, ...settings }),
@@ -141,7 +143,7 @@ test('a new generation deletes foreign rows, but repeating the copy does not', a
   await publish(topicId, [0])
   await declare()
   await expectIds([1])
-  insert(7)
+  await insert(7)
   await ask('POST', '/connectors/copy/resync?keepRows=true')
   await expect.poll(() => ask('GET', '/connectors/copy/resync'), WAIT).toMatchObject([200, { isPending: false }])
   await send([2])
@@ -169,7 +171,7 @@ test('a changed target is never reconciled without a request', async () => {
   await publish(await createTopic([1]), [0])
   await declare()
   await expectIds([1])
-  insert(7)
+  await insert(7)
   await declare({ 'connection.url': config['connection.url'].replace('copy.db', './copy.db') })
   await expect.poll(() => ask('GET', '/connectors/copy/resync'), WAIT).toMatchObject([200, { isPending: false }])
   await publish(await createTopic([2]), [0])
@@ -185,16 +187,16 @@ test.each([
   ['merges', 'the database', { 'ottla.table.merge': 'true' }, RESTORE_PROGRESS, [2, 3, 7]],
   ['merges', 'the table', { 'ottla.table.merge': 'true' }, '', [2, 3, 7]],
 ])('a copy that %s repairs it after a restore of %s', async (_name, _scope, settings, more, expected) => {
-  const { kafka, database, declare, createTopic, send, insert, expectIds } = await setUp()
+  const { kafka, exec, declare, createTopic, send, insert, expectIds } = await setUp()
   await createTopic([1, 2])
   await declare(settings)
   await expectIds([1, 2])
-  insert(7)
-  database.exec('CREATE TABLE old_rows AS SELECT * FROM rows; CREATE TABLE old_copies AS SELECT * FROM ottla_copies')
+  await insert(7)
+  await exec('CREATE TABLE old_rows AS SELECT * FROM rows; CREATE TABLE old_copies AS SELECT * FROM ottla_copies')
   await send([1], true)
   await send([3])
   await expect.poll(() => kafka.admin().groups.committed('connect-copy'), WAIT).toMatchObject([{ offset: 4 }])
-  database.exec(`BEGIN IMMEDIATE; DELETE FROM rows; INSERT INTO rows SELECT * FROM old_rows; ${more} COMMIT`)
+  await exec(`BEGIN IMMEDIATE; DELETE FROM rows; INSERT INTO rows SELECT * FROM old_rows; ${more} COMMIT`)
   await expectIds(expected)
 })
 
@@ -309,9 +311,8 @@ test('copies of two topics share a table if both merge', async () => {
 })
 
 test('the worker refuses a second copy into the same table, and a copy with another key', async () => {
-  const { ask, config, declare, createTopic, expectStatus, dir } = await setUp()
-  using other = new DatabaseSync(join(dir, 'copy.db'), { timeout: 10_000 })
-  other.exec('CREATE TABLE keyless (id int)')
+  const { ask, config, declare, createTopic, expectStatus, exec } = await setUp()
+  await exec('CREATE TABLE keyless (id int)')
   await createTopic([1])
   await declare({ 'table.name.format': 'keyless' })
   const response = await ask('PUT', '/connectors/second/config', { ...config, 'table.name.format': 'KEYLESS' })

@@ -1,8 +1,9 @@
-import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
-import { Decimal } from '@ottla/base'
+import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
+import { backoffMs, Decimal } from '@ottla/base'
 import { exactNumber, textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
+import { pause } from '../../timers.ts'
 import { errorClassifier, type FailureKind } from '../reconnect.ts'
 import {
   type Column,
@@ -17,7 +18,10 @@ import {
   type Statement,
 } from './database.ts'
 
-const BUSY_TIMEOUT_MS = 5000
+const BUSY = '5'
+/** About five seconds in all. After that, a connector shows the lock in its status, and tries again. */
+const MAX_BUSY_RETRIES = 100
+const MAX_BUSY_BACKOFF_MS = 50
 
 const SQL_TYPES: Readonly<Record<string, string>> = {
   int8: 'INTEGER',
@@ -35,12 +39,14 @@ const SQL_TYPES: Readonly<Record<string, string>> = {
   [LogicalType.timestamp]: 'NUMERIC',
 }
 
+function codeOf(error: unknown): string | null {
+  const { errcode } = error as { errcode?: number }
+  // The low byte is the primary result code.
+  return errcode === undefined ? null : String(errcode & 0xff)
+}
+
 const classifyError = errorClassifier({
-  codeOf: (error) => {
-    const { errcode } = error as { errcode?: number }
-    // The low byte is the primary result code.
-    return errcode === undefined ? null : String(errcode & 0xff)
-  },
+  codeOf,
   // TOOBIG, CONSTRAINT and MISMATCH.
   record: /^(?:18|19|20)$/,
   // ERROR, PERM, READONLY, CORRUPT, CANTOPEN, MISUSE, AUTH, RANGE and NOTADB.
@@ -49,7 +55,7 @@ const classifyError = errorClassifier({
 
 export async function openSqlite(file: string): Promise<Database> {
   const sqlite = await import('node:sqlite')
-  return new Sqlite(() => new sqlite.DatabaseSync(file, { timeout: BUSY_TIMEOUT_MS }))
+  return new Sqlite(() => new sqlite.DatabaseSync(file, { readBigInts: true }))
 }
 
 class Sqlite implements Database {
@@ -65,27 +71,21 @@ class Sqlite implements Database {
   }
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
-    this.#database ??= this.#openDatabase()
     // SQLite takes quadratic time to parse numbered parameters.
     const bound: SQLInputValue[] = []
-    const statement = this.#database.prepare(
-      replaceParameters(sql, (index) => {
-        bound.push(values[index] as SQLInputValue)
-        return '?'
-      }),
-    )
-    statement.setReadBigInts(true)
-    return statement.all(...bound)
+    const text = replaceParameters(sql, (index) => {
+      bound.push(values[index] as SQLInputValue)
+      return '?'
+    })
+    return await this.#run(text, (statement) => statement.all(...bound))
   }
 
   async *pages(sql: string, size: number): AsyncIterable<Page> {
-    this.#database ??= this.#openDatabase()
-    const statement = this.#database.prepare(sql)
-    statement.setReadBigInts(true)
-    statement.setReturnArrays(true)
-    const columns = statement.columns().map(({ name, type }) => columnOf(name, type ?? ''))
-    // An open result would lock the file for other programs.
-    const rows = statement.all() as unknown as unknown[][]
+    const { columns, rows } = await this.#run(sql, (statement) => {
+      statement.setReturnArrays(true)
+      // An open result would lock the file for other programs.
+      return { columns: columnsOf(statement), rows: statement.all() as unknown as unknown[][] }
+    })
     for (let at = 0; at < rows.length; at += size) yield { columns, rows: rows.slice(at, at + size) }
   }
 
@@ -97,12 +97,8 @@ class Sqlite implements Database {
     return quoteIdentifier(name)
   }
 
-  async describe(sql: string): Promise<readonly Column[]> {
-    this.#database ??= this.#openDatabase()
-    return this.#database
-      .prepare(sql)
-      .columns()
-      .map(({ name, type }) => columnOf(name, type ?? ''))
+  describe(sql: string): Promise<readonly Column[]> {
+    return this.#run(sql, columnsOf)
   }
 
   async tables(): Promise<readonly ListedTable[]> {
@@ -173,6 +169,23 @@ class Sqlite implements Database {
     this.#database?.close()
     this.#database = null
   }
+
+  /** SQLite's own busy timeout would block the whole worker, including another task that holds the lock. */
+  async #run<T>(sql: string, execute: (statement: StatementSync) => T): Promise<T> {
+    const database = (this.#database ??= this.#openDatabase())
+    for (let retries = 0; ; retries++) {
+      try {
+        return execute(database.prepare(sql))
+      } catch (error) {
+        if (codeOf(error) !== BUSY || retries === MAX_BUSY_RETRIES) throw error
+      }
+      await pause(backoffMs(retries, 1, MAX_BUSY_BACKOFF_MS))
+    }
+  }
+}
+
+function columnsOf(statement: StatementSync): Column[] {
+  return statement.columns().map(({ name, type }) => columnOf(name, type ?? ''))
 }
 
 /** Follows SQLite's type affinity rules. A value of a different type fails its record. */
