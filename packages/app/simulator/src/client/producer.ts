@@ -80,7 +80,7 @@ export class Producer {
    */
   async produce(topicPartition: PartitionRef, batches: number, isDeleting: () => boolean): Promise<void> {
     const { topic, topicId } = topicPartition
-    // A recreated topic expects sequence 0 (KAFKA-15591), which a new producer id provides.
+    // Batches that were sent by name may be spread over both topics, which would leave gaps in the sequence.
     if ((this.#topicIds.get(topic) ?? topicId) !== topicId) this.#id = null
     this.#topicIds.set(topic, topicId)
     if (this.#options.idempotent) await this.#ensureId()

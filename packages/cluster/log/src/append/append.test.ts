@@ -272,13 +272,25 @@ describe('producers', () => {
 
   it('a second batch cannot overtake the first on a new partition (KAFKA-15591)', async () => {
     const log = await fresh()
-    expect(refusal(log, batch(['b'], { ...P, baseSequence: 1 }))).toBe(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER)
-    for (const baseSequence of [0, 1]) {
+    for (const baseSequence of [1, 2]) {
+      expect(refusal(log, batch(['b'], { ...P, baseSequence }))).toBe(ErrorCode.NOT_ENOUGH_REPLICAS)
+    }
+    for (const baseSequence of [0, 1, 2]) {
       expect(log.append(batch(['a'], { ...P, baseSequence }), CLIENT).errorCode).toBe(0)
     }
   })
 
-  it('a producer can eventually continue its sequence in a recreated topic', async () => {
+  it('a producer continues its sequence in a recreated topic by retrying its oldest batch', async () => {
+    const log = await fresh()
+    const send = (baseSequence: number, producer = P): number =>
+      log.append(batch(['a'], { ...producer, baseSequence }), CLIENT).errorCode
+    // The first attempt of 500 arrived before the partition existed.
+    const refused = [send(501), send(502), send(501, { ...P, producerId: 99 }), send(500), send(501), send(502)]
+    expect(new Set(refused)).toEqual(new Set([ErrorCode.NOT_ENOUGH_REPLICAS]))
+    expect([send(500), send(501), send(502)]).toEqual([0, 0, 0])
+  })
+
+  it('an empty partition that is no longer new accepts any first sequence', async () => {
     const world = makeWorld()
     const log = await openLog(world)
     await world.clock.runFor(30_000)

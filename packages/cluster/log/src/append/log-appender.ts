@@ -21,6 +21,7 @@ import {
   setLeaderEpoch,
 } from '@ottla/protocol'
 import type { LogCore } from '../log-core.ts'
+import { FirstBatchGuard } from '../producer/first-batch-guard.ts'
 import { encodeProducerSnapshot } from '../producer/producer-snapshot.ts'
 import type { BatchSummary, ProducerRejection } from '../producer/producer-state.ts'
 import { applyBatch, summarize } from '../producer/replay.ts'
@@ -31,8 +32,6 @@ import type { AppendOptions, AppendResult, EndTxnMarkerAppend, RecordError, Reta
 import { BatchValidator } from './batch-validator.ts'
 import type { LogWriter } from './log-writer.ts'
 
-/** Long enough for the requests that were in flight when the partition was created. */
-const NEW_PARTITION_MS = 30_000
 const noop = (): void => {}
 /** Validation is synchronous, so all logs of a thread share one. */
 const validator = new BatchValidator()
@@ -40,13 +39,13 @@ const validator = new BatchValidator()
 export class LogAppender {
   readonly #log: LogCore
   readonly #writer: LogWriter
-  readonly #openedAtMs: number
+  readonly #firstBatchGuard: FirstBatchGuard
   #rollJitterMs = 0
 
   constructor(log: LogCore, writer: LogWriter) {
     this.#log = log
     this.#writer = writer
-    this.#openedAtMs = log.world.clock.monotonic()
+    this.#firstBatchGuard = new FirstBatchGuard(log.world.clock)
     this.drawJitter()
   }
 
@@ -79,7 +78,7 @@ export class LogAppender {
       }
       const problem =
         log.producers.check(summary, options.origin, partitionLabel) ??
-        this.#checkFirstSequence(summary, options, partitionLabel) ??
+        (options.origin === 'client' ? this.#firstBatchGuard.check(summary, partitionLabel) : null) ??
         this.#admitProducer(summary, options)
       if (problem !== null) return this.#refusedBy(problem)
     }
@@ -238,24 +237,6 @@ export class LogAppender {
 
   #refused(errorCode: number, message: string | null, recordErrors?: readonly RecordError[]): AppendResult {
     return refusedAppend(errorCode, message, this.#log.offsets.logStartOffset, recordErrors)
-  }
-
-  /**
-   * A producer's first batch may have arrived before the partition existed. If its second one were accepted, the first
-   * could never be retried (KAFKA-15591). Unlike Kafka's, this rule expires, because some clients cannot reset their
-   * sequence after a topic was recreated. Transactions are exempt, because a failed batch aborts the others too.
-   */
-  #checkFirstSequence(
-    batch: BatchSummary,
-    { origin }: AppendOptions,
-    partitionLabel: string,
-  ): ProducerRejection | null {
-    if (batch.firstOffset > 0 || batch.firstSequence === 0 || batch.isTransactional || origin !== 'client') return null
-    if (this.#log.world.clock.monotonic() - this.#openedAtMs >= NEW_PARTITION_MS) return null
-    return {
-      errorCode: ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-      message: `The first batch of producer ${batch.producerId} in the new partition ${partitionLabel} has sequence number ${batch.firstSequence} instead of 0`,
-    }
   }
 
   /** Followers and coordinators are never refused. */
