@@ -1,5 +1,5 @@
 /** `ottla cluster elect-unclean`: gives partitions a leader again if all their in-sync replicas are lost. */
-import type { Kafka } from '@ottla/client'
+import { type Kafka, partial } from '@ottla/client'
 import { requireAllTopicsVisible } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import { checkHealth } from '@ottla/platform'
@@ -47,6 +47,13 @@ An empty replica is chosen only as a last resort. Records that the new leader la
 First start each one that has any surviving log directory. Format its replaced disks with --ignore-formatted.\n`)
   }
   if (!(await confirmChange(`${pluralize(offline.length, 'partition')} will get a leader`, options))) return
-  await admin.replicas.electLeaders('unclean', offline)
+  const { failed } = await partial(admin.replicas.electLeaders('unclean', offline))
+  if (failed.size > 0) {
+    for (const { topic, partition } of offline) {
+      const error = failed.get(`${topic}-${partition}`)
+      print(`${topic}-${partition}  ${error === undefined ? 'has a leader' : `failed: ${error.message}`}\n`)
+    }
+    throw new CliError(`the election failed for ${failed.size} of ${pluralize(offline.length, 'partition')}`)
+  }
   printNote('Every listed partition has a leader.')
 }
