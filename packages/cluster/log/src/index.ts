@@ -10,7 +10,7 @@ export {
 } from './directory/checkpoint-file.ts'
 export { findStrayDirectories, type StrayDirectory } from './directory/dir-scan.ts'
 export { type CheckpointName, LogDir, type LogDirOptions } from './directory/log-dir.ts'
-export type { LossEntry } from './directory/loss-ledger.ts'
+export type { FormerLoss, LossEntry } from './directory/loss-ledger.ts'
 export {
   type CleanShutdownMarker,
   type MetaProperties,
@@ -22,7 +22,6 @@ export { isNoSpace } from './directory/no-space.ts'
 export { formatPartitionMetadata, parsePartitionMetadata } from './directory/partition-metadata.ts'
 export { decodeVersionedFile, encodeVersionedFile, UnsupportedFormatError } from './directory/versioned-file.ts'
 export type { LogManagerOptions } from './manager/context.ts'
-export { DuplicateLogError } from './manager/log-loader.ts'
 export { LogManager } from './manager/log-manager.ts'
 export { MoveMarkers } from './manager/move-markers.ts'
 export { PartitionLog } from './partition-log.ts'
@@ -34,6 +33,7 @@ export {
 } from './producer/producer-snapshot.ts'
 export { recordLosses } from './recovery/actions.ts'
 export { decideRecovery, type RecoveryAction } from './recovery/decision.ts'
+export { DuplicateLogError } from './recovery/duplicate-logs.ts'
 export { type FoundLogs, findLogs } from './recovery/find-logs.ts'
 export { visitIntactBatches } from './recovery/intact-batches.ts'
 export { checkForLosses } from './recovery/offline-check.ts'

@@ -5,9 +5,10 @@
  *   suspected ──▶ reported ──▶ accepted
  *
  * A `suspected` loss concerns this replica only, and is removed once another replica has restored the records. If none
- * can, it is `reported` to operators. An `accepted` loss is removed when the log has been salvaged.
+ * can, it is `reported` to operators. An `accepted` loss is removed when the log has been salvaged. A reported loss
+ * concerns the whole partition, so it outlives a replica that moves to another broker, as a `FormerLoss`.
  */
-import { Mutex, readWhole, replaceWhole } from '@ottla/base'
+import { Mutex, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { DataLoss } from '@ottla/protocol'
 import type { LossDetails, RecoveryAction } from '../recovery/decision.ts'
@@ -22,6 +23,18 @@ export interface LossEntry extends DataLoss, LossDetails {
   readonly status: 'suspected' | 'reported' | 'accepted'
 }
 
+export interface FormerLoss extends DataLoss {
+  /** `topic-partition`. */
+  readonly partition: string
+  readonly topicId: Uuid
+}
+
+interface StoredLedger {
+  readonly losses: readonly LossEntry[]
+  readonly unfenced: readonly string[]
+  readonly former?: readonly FormerLoss[]
+}
+
 /** Changes take effect in memory at once, and on disk with `save`. */
 export class LossLedger {
   readonly #world: LogWorld
@@ -30,6 +43,7 @@ export class LossLedger {
   readonly #mutex = new Mutex()
   #byPartition = new Map<string, readonly LossEntry[]>()
   #unfenced = new Set<string>()
+  #former: readonly FormerLoss[] = []
   #isDirty = false
 
   constructor(world: LogWorld, logDir: string) {
@@ -43,13 +57,14 @@ export class LossLedger {
     const { disk, logger } = this.#world
     const bytes = await readWhole(disk, this.#path)
     if (bytes === null) return
-    const content = decodeVersionedFile<{ losses: LossEntry[]; unfenced: string[] }>(this.#path, bytes, VERSION)
+    const content = decodeVersionedFile<StoredLedger>(this.#path, bytes, VERSION)
     if (content === null) {
       const message = 'the data loss ledger is damaged. Search the earlier logs for "data loss", then delete the file'
       logger.log('error', message, { file: this.#path })
     }
     this.#byPartition = Map.groupBy(content?.losses ?? [], ({ partition }) => partition)
     this.#unfenced = new Set(content?.unfenced)
+    this.#former = content?.former ?? []
   }
 
   all(): LossEntry[] {
@@ -115,6 +130,26 @@ export class LossLedger {
     }
   }
 
+  /** Call this when a log is discarded. `topicId` is null unless its partition lives on elsewhere. */
+  release(partition: string, topicId: Uuid | null): void {
+    for (const { id, ranges, reason, status, salvage } of this.of(partition)) {
+      // Damage that awaits a salvage leaves with the damaged files.
+      if (topicId === null || status !== 'reported' || salvage !== undefined) continue
+      this.#former = [...this.#former, { id, ranges, reason, partition, topicId }]
+    }
+    this.remove(partition, () => true)
+  }
+
+  get former(): readonly FormerLoss[] {
+    return this.#former
+  }
+
+  removeFormer(matches: (loss: FormerLoss) => boolean): void {
+    if (!this.#former.some(matches)) return
+    this.#former = this.#former.filter((loss) => !matches(loss))
+    this.#isDirty = true
+  }
+
   /** Resolves to false on a full disk, and the next call tries again. Throws DiskError for other errors. */
   async save(): Promise<boolean> {
     return await this.#mutex.runExclusive(async () => {
@@ -133,9 +168,9 @@ export class LossLedger {
 
   async #write(losses: readonly LossEntry[]): Promise<void> {
     const { disk } = this.#world
-    const unfenced = [...this.#unfenced]
-    if (losses.length > 0 || unfenced.length > 0) {
-      return await replaceWhole(disk, this.#path, encodeVersionedFile(VERSION, { losses, unfenced }))
+    const stored = { losses, unfenced: [...this.#unfenced], former: this.#former } satisfies StoredLedger
+    if (Object.values(stored).some(({ length }) => length > 0)) {
+      return await replaceWhole(disk, this.#path, encodeVersionedFile(VERSION, stored))
     }
     await disk.remove(this.#path)
     await disk.syncDir(this.#logDir)

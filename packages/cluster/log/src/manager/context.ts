@@ -24,6 +24,8 @@ export interface LogManagerOptions {
   ) => { readonly topicId: Uuid; readonly isSoleReplica: boolean } | null
   /** The epoch of the broker's last registration, according to the metadata at startup. */
   readonly registeredEpoch?: number | undefined
+  /** The ids of the directories in that registration. */
+  readonly registeredDirs?: readonly Uuid[] | undefined
   /** True if loading this log can be deferred to `openLater`. Only consulted after a clean shutdown. Default: false. */
   readonly mayOpenLater?: (partition: PartitionName) => boolean
   readonly world: LogWorld

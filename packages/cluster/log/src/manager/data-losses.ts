@@ -1,7 +1,8 @@
 /** The losses in the ledgers of all log directories. An entry stays in its ledger when the log moves. */
+import type { Uuid } from '@ottla/base'
 import { describeLostOffsets, ErrorCode } from '@ottla/protocol'
 import type { LogDir } from '../directory/log-dir.ts'
-import type { LossEntry } from '../directory/loss-ledger.ts'
+import type { FormerLoss, LossEntry } from '../directory/loss-ledger.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import { decideRecovery } from '../recovery/decision.ts'
 import type { AssessmentEvidence, ReplicaEvidence } from '../recovery/evidence.ts'
@@ -49,9 +50,26 @@ export class DataLosses {
     this.#onChanged({ ...entry, status })
   }
 
-  remove(partition: string, matches: (entry: LossEntry) => boolean = () => true): void {
+  remove(partition: string, matches: (entry: LossEntry) => boolean): void {
     if (!this.of(partition).some(matches)) return
     for (const { losses } of this.#dirs) losses.remove(partition, matches)
+    void this.save()
+  }
+
+  /** See `LossLedger.release`. */
+  release(partition: string, topicId: Uuid | null): void {
+    if (this.of(partition).length === 0) return
+    for (const { losses } of this.#dirs) losses.release(partition, topicId)
+    void this.save()
+  }
+
+  former(): FormerLoss[] {
+    return this.#dirs.flatMap(({ losses }) => losses.former)
+  }
+
+  removeFormer(matches: (loss: FormerLoss) => boolean): void {
+    if (!this.former().some(matches)) return
+    for (const { losses } of this.#dirs) losses.removeFormer(matches)
     void this.save()
   }
 

@@ -5,6 +5,7 @@ import type { LogDir } from '../directory/log-dir.ts'
 import { PartitionLog } from '../partition-log.ts'
 import { hasAction, recordLosses } from '../recovery/actions.ts'
 import { decideRecovery, type RecoveryAction } from '../recovery/decision.ts'
+import { settleDuplicates } from '../recovery/duplicate-logs.ts'
 import { describeMissingLog, type FoundLogs, findLogs } from '../recovery/find-logs.ts'
 import { parsePartitionDir } from '../segment/format.ts'
 import type { OpenLogOptions } from '../types.ts'
@@ -12,11 +13,6 @@ import type { ManagerContext } from './context.ts'
 import type { LogDeleter } from './log-deleter.ts'
 
 const CONCURRENT_LOADS = 8
-
-/** Two directories contain the same partition, and it is unknown which one is correct. */
-export class DuplicateLogError extends Error {
-  override name = 'DuplicateLogError'
-}
 
 interface InterruptedMove {
   readonly name: string
@@ -36,10 +32,12 @@ export class LogLoader {
 
   /** See `LogManager.open`. */
   async loadAll(): Promise<void> {
-    const { options, moveMarkers, onFailure } = this.#context
+    const { options, moveMarkers, logs, losses, onFailure } = this.#context
     await moveMarkers.recover()
-    const all = await findLogs(options.world, options.dirs, onFailure)
-    this.#refuseDuplicates(all)
+    const { all, returned } = await settleDuplicates(
+      this.#context,
+      await findLogs(options.world, options.dirs, onFailure),
+    )
     const present = new Set(all.flatMap(({ partitions }) => partitions.map(({ name }) => name)))
     for (const found of all) {
       try {
@@ -49,6 +47,7 @@ export class LogLoader {
         onFailure(found.dir, error)
       }
     }
+    for (const name of returned) losses.recoverBelow(name, logs.get(name)?.log.endOffset ?? 0)
     for (const { name } of this.#interruptedMoves) {
       await this.openLater(name).catch((error: Error) => {
         if (!(error instanceof DiskError)) throw error
@@ -59,23 +58,6 @@ export class LogLoader {
   /** Returns the moves that the last process did not finish, once. */
   takeInterruptedMoves(): InterruptedMove[] {
     return this.#interruptedMoves.splice(0)
-  }
-
-  /** Runs before any checkpoint is rewritten: they reveal the loss if the operator keeps the older copy. */
-  #refuseDuplicates(all: readonly FoundLogs[]): void {
-    const owners = new Map<string, LogDir>()
-    for (const { dir, partitions } of all) {
-      const withheld = this.#context.moveMarkers.withheldIn(dir)
-      for (const { name } of partitions.filter(({ name }) => !withheld.includes(name))) {
-        const other = owners.get(name)
-        if (other !== undefined) {
-          throw new DuplicateLogError(
-            `duplicate partition: ${name} is in ${other.path} and in ${dir.path}, and the current copy cannot be determined. Compare their records, and move the copy that you do not need out of the log directories`,
-          )
-        }
-        owners.set(name, dir)
-      }
-    }
   }
 
   async #load({ dir, partitions, missing, deleted, future }: FoundLogs, present: Set<string>): Promise<void> {

@@ -197,10 +197,13 @@ export class LogManager {
 
   /**
    * Renames the directories to `-delete` at once and removes them after `file.delete.delay.ms`. If some fail, the
-   * others are still processed before DiskError is thrown.
+   * others are still processed before DiskError is thrown. The reported losses of a log that `hasMoved` remain.
    */
-  async delete(partitions: readonly PartitionName[]): Promise<void> {
-    for (const { topic, partition } of partitions) this.losses.remove(`${topic}-${partition}`)
+  async delete(
+    partitions: readonly PartitionName[],
+    hasMoved: (log: PartitionLog) => boolean = () => false,
+  ): Promise<void> {
+    this.#releaseLosses(partitions, hasMoved)
     const moving = this.#mover.cancel(partitions)
     if (moving !== null) await moving
     await this.#deleter.closeAndRename(partitions, {
@@ -221,7 +224,7 @@ export class LogManager {
   ): Promise<string[]> {
     const { logger } = this.#options.world
     const strays = [...this.logs()].filter((log) => !isAssigned(log))
-    for (const { topic, partition } of strays) this.losses.remove(`${topic}-${partition}`)
+    this.#releaseLosses(strays, hasMoved)
     await this.#deleter.closeAndRename(strays, {
       suffix: STRAY_DIR_SUFFIX,
       labelOf: (log) => (hasMoved(log) ? MOVED_LABEL : ''),
@@ -230,6 +233,13 @@ export class LogManager {
         logger.log('warn', 'a log is not in the cluster metadata; setting its directory aside', { dir: path }),
     })
     return strays.map(({ topic, partition }) => `${topic}-${partition}`)
+  }
+
+  #releaseLosses(partitions: readonly PartitionName[], hasMoved: (log: PartitionLog) => boolean): void {
+    for (const { topic, partition } of partitions) {
+      const log = this.get(topic, partition)
+      this.losses.release(`${topic}-${partition}`, log !== null && hasMoved(log) ? log.topicId : null)
+    }
   }
 
   /** The total size of a directory's strays, and those that were reassigned. Throws DiskError. */

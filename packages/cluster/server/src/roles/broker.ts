@@ -279,6 +279,7 @@ async function openLogs(
     configFor: (topic) => metadata.topicConfig(topic).log,
     isTiered: (topic) => wasTiered(image, topic),
     registeredEpoch: image.cluster.broker(config.nodeId)?.epoch,
+    registeredDirs: image.cluster.broker(config.nodeId)?.directories,
     assignmentOf: ({ topic, partition }) => {
       const found = image.topics.topic(topic)
       const replicas = found?.partitions.get(partition)?.replicas ?? []

@@ -179,6 +179,7 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     if (config.isBroker && config.logDirs.every((dir) => offlineDirs.has(dir))) throw error
   }
   const meta = await checkIdentity(config, world, markOffline)
+  await refuseMisplacedMetadata(config, world.disk)
   const { clusterId } = meta
   const opened = new Map<string, LogDir>()
   const release = async (): Promise<void> => {
@@ -219,6 +220,17 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     metadataDir: opened.get(config.metadataLogDir)!,
     idOf: (dir) => ids.get(dir)!,
     release,
+  }
+}
+
+/** The order of `log.dirs` selects the metadata directory. In another one, the node would forget its log and vote. */
+async function refuseMisplacedMetadata({ metadataLogDir, logDirs }: BrokerConfig, disk: Disk): Promise<void> {
+  if ((await disk.stat(`${metadataLogDir}/${METADATA_LOG_DIR}`)) !== null) return
+  for (const dir of logDirs) {
+    if ((await disk.stat(`${dir}/${METADATA_LOG_DIR}`).catch(() => null)) === null) continue
+    throw new StorageError(
+      `the metadata log is in ${dir}, but this node expects it in ${metadataLogDir}, which is metadata.log.dir or the first of log.dirs. Set metadata.log.dir=${dir}`,
+    )
   }
 }
 
