@@ -18,6 +18,7 @@ import {
   ErrorCode,
   MetadataRequestType,
   type OpenTransaction,
+  type PartitionLoss,
   RETENTION_SUSPENDED_CONFIG,
 } from '@ottla/protocol'
 import { type OutOfSyncReplica, OutOfSyncReplicas } from './out-of-sync.ts'
@@ -139,14 +140,30 @@ export function directoryProblems(directories: readonly LogDirectory[]): HealthP
   return directories.some(({ isRetentionSuspended }) => isRetentionSuspended) ? [...found, RETENTION_SUSPENDED] : found
 }
 
+export interface ReportedLoss extends PartitionLoss {
+  readonly brokerId: number
+  /** True if the log stays out of service until the loss is accepted. */
+  readonly isDamaged: boolean
+}
+
+/** The losses that no operator has accepted, including those of replicas that have moved since. */
+export function reportedLosses(directories: readonly LogDirectory[]): ReportedLoss[] {
+  return directories.flatMap(({ brokerId, replicas, formerLosses = [] }) => [
+    ...replicas.flatMap(({ topic, partition, damage, dataLosses = [] }) =>
+      dataLosses.map((loss) => ({ ...loss, topic, partition, brokerId, isDamaged: damage !== undefined })),
+    ),
+    ...formerLosses.map((loss) => ({ ...loss, brokerId, isDamaged: false })),
+  ])
+}
+
 function* replicaProblems(directories: readonly LogDirectory[]): Generator<HealthProblem> {
+  for (const { topic, partition, brokerId, ranges } of reportedLosses(directories)) {
+    const details = `on broker ${brokerId} has lost ${describeLostOffsets(ranges)}. Run \`ottla cluster accept-loss --dry-run\``
+    yield { kind: 'partition', subject: `${topic}-${partition}`, problem: 'data loss', details }
+  }
   for (const { brokerId, replicas } of directories) {
-    for (const { topic, partition, damage, dataLosses = [], tieringProblem } of replicas) {
+    for (const { topic, partition, damage, tieringProblem } of replicas) {
       const identity = { kind: 'partition', subject: `${topic}-${partition}` } as const
-      for (const { ranges } of dataLosses) {
-        const details = `on broker ${brokerId} has lost ${describeLostOffsets(ranges)}. Run \`ottla cluster accept-loss --dry-run\``
-        yield { ...identity, problem: 'data loss', details }
-      }
       if (damage !== undefined) {
         yield { ...identity, problem: 'damaged replica', details: `is damaged on broker ${brokerId}: ${damage}` }
       }

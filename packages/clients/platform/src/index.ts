@@ -44,6 +44,8 @@ export {
   probeQuorum,
   probeTransactions,
   quorumProblems,
+  type ReportedLoss,
+  reportedLosses,
 } from './health.ts'
 export {
   aclKey,

@@ -7,6 +7,8 @@ import type { UnknownTag } from './bytes/unknown-tags.ts'
 
 /** On a partition of a DescribeLogDirs response: its `DataLoss` objects. */
 const DATA_LOSSES_TAG = 20_315
+/** On a directory of a DescribeLogDirs response: the `PartitionLoss` objects of replicas that have left the broker. */
+const FORMER_LOSSES_TAG = 20_325
 /**
  * On an AlterReplicaLogDirs request: the id of the loss to accept, as UTF-8. On the response: the reason for a failure,
  * or nothing after a success.
@@ -30,19 +32,46 @@ export interface DataLoss {
   readonly reason: string
 }
 
+export interface PartitionLoss extends DataLoss {
+  readonly topic: string
+  readonly partition: number
+}
+
 export function encodeDataLosses(losses: readonly DataLoss[]): UnknownTag {
   const json = JSON.stringify(losses.map(({ id, ranges, reason }) => ({ id, ranges, reason })))
   return { tag: DATA_LOSSES_TAG, data: Buffer.from(json) }
 }
 
+export function encodeFormerLosses(losses: readonly PartitionLoss[]): UnknownTag {
+  const fields = losses.map(({ topic, partition, id, ranges, reason }) => ({ topic, partition, id, ranges, reason }))
+  return { tag: FORMER_LOSSES_TAG, data: Buffer.from(JSON.stringify(fields)) }
+}
+
 /** Returns none if the field is absent. Throws if it is malformed, because a loss must not go unnoticed. */
 export function decodeDataLosses(tags: readonly UnknownTag[] | null): DataLoss[] {
-  const field = tags?.find(({ tag }) => tag === DATA_LOSSES_TAG)
+  return decodeLosses(tags, DATA_LOSSES_TAG, isDataLoss)
+}
+
+/** Like `decodeDataLosses`. */
+export function decodeFormerLosses(tags: readonly UnknownTag[] | null): PartitionLoss[] {
+  return decodeLosses(tags, FORMER_LOSSES_TAG, isPartitionLoss)
+}
+
+function decodeLosses<T>(
+  tags: readonly UnknownTag[] | null,
+  wanted: number,
+  isValid: (value: Partial<T> | null) => value is T,
+): T[] {
+  const field = tags?.find(({ tag }) => tag === wanted)
   if (field === undefined) return []
   checkJsonSize(field.data)
   const losses: unknown = JSON.parse(field.data.toString())
-  if (Array.isArray(losses) && losses.every(isDataLoss)) return losses
+  if (Array.isArray(losses) && losses.every(isValid)) return losses
   throw new TypeError('the broker sent a malformed data loss report')
+}
+
+function isPartitionLoss(value: Partial<PartitionLoss> | null): value is PartitionLoss {
+  return typeof value?.topic === 'string' && typeof value.partition === 'number' && isDataLoss(value)
 }
 
 function isDataLoss(value: Partial<DataLoss> | null): value is DataLoss {

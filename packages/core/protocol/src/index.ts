@@ -35,9 +35,12 @@ export {
   ACCEPT_LOSS_TAG,
   type DataLoss,
   decodeDataLosses,
+  decodeFormerLosses,
   describeLostOffsets,
   encodeDataLosses,
+  encodeFormerLosses,
   type LostOffsets,
+  type PartitionLoss,
 } from './data-loss.ts'
 export { type DiskSpeed, decodeDiskSpeed, encodeDiskSpeed } from './disk-speed.ts'
 export { type ErrorInfo, errorInfo } from './errors.ts'

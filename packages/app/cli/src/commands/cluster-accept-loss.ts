@@ -1,12 +1,13 @@
 /** `ottla cluster accept-loss`: previews the records that no replica could restore, and continues without them. */
 import { type Kafka, KafkaError, type TopicPartition } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { type ReportedLoss, reportedLosses } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../output/data-loss.ts'
 import { pluralize, print, printNote, printRows } from '../output/print.ts'
-import { findSkippingGroups, type GroupRewind } from './skipping-groups.ts'
+import { findDivergedGroups, findSkippingGroups, type GroupRewind } from './skipping-groups.ts'
 
 export function addAcceptLossCommand(command: Command): void {
   addClusterOptions(
@@ -25,40 +26,46 @@ export function addAcceptLossCommand(command: Command): void {
 
 async function acceptLoss(kafka: Kafka, selected: readonly string[], options: ConfirmOptions): Promise<void> {
   const { cluster } = kafka.admin()
-  const replicas = (await cluster.logDirectories())
-    .flatMap(({ brokerId, replicas }) =>
-      replicas.map((replica) => ({ ...replica, brokerId, name: `${replica.topic}-${replica.partition}` })),
-    )
-    .filter(({ name }) => selected.length === 0 || selected.includes(name))
+  const isSelected = (partition: TopicPartition): boolean =>
+    selected.length === 0 || selected.includes(nameOf(partition))
+  const directories = await cluster.logDirectories()
+  const losses = reportedLosses(directories)
+    .filter(isSelected)
     .sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition)
-  const losses = replicas.flatMap(({ dataLosses = [], ...replica }) => dataLosses.map((loss) => ({ ...replica, loss })))
-  for (const { name, brokerId, damage, dataLosses } of replicas) {
-    if (damage === undefined || dataLosses !== undefined) continue
-    printNote(
-      `${name} is damaged on broker ${brokerId}, which is still examining it or waiting for another replica to repair it.`,
-    )
+  for (const { brokerId, replicas } of directories) {
+    for (const replica of replicas.filter(isSelected)) {
+      if (replica.damage === undefined || replica.dataLosses !== undefined) continue
+      printNote(
+        `${nameOf(replica)} is damaged on broker ${brokerId}, which is still examining it or waiting for another replica to repair it.`,
+      )
+    }
   }
-  const unaffected = selected.filter((name) => !losses.some((loss) => loss.name === name))
+  if (losses.length === 0 && (await rewindDivergedGroups(kafka, isSelected, options))) return
+  const unaffected = selected.filter((name) => !losses.some((loss) => nameOf(loss) === name))
   if (unaffected.length > 0) throw new CliError(`no running broker reports a loss in ${unaffected.join(', ')}`)
   if (losses.length === 0) return printNote('No running broker reports a loss. Nothing was changed.')
+  await acceptReported(kafka, losses, options)
+}
 
-  for (const { name, brokerId, loss } of losses) print(formatDataLoss(`${name} on broker ${brokerId}`, loss))
+async function acceptReported(kafka: Kafka, losses: readonly ReportedLoss[], options: ConfirmOptions): Promise<void> {
+  const { cluster } = kafka.admin()
+  for (const loss of losses) print(formatDataLoss(`${nameOf(loss)} on broker ${loss.brokerId}`, loss))
   print(ACCEPTANCE_EFFECTS)
   for (const { id } of (await cluster.describe()).brokers.filter(({ isFenced }) => isFenced)) {
     print(`Broker ${id} is down. If it has replicas of these partitions, it may still hold the records.\n`)
   }
   // A salvage reuses no offset. It may also be what a group's coordinator waits for, so it never depends on groups.
-  const continued = losses.filter(({ damage, topic }) => damage === undefined && !topic.startsWith('__'))
+  const continued = losses.filter(({ isDamaged, topic }) => !isDamaged && !topic.startsWith('__'))
   const rewinds = await findSkippingGroups(kafka, continued).catch(asKafkaError)
   if (rewinds instanceof KafkaError) printNote(`warning: ${uncheckedGroups(rewinds)}`)
   else printRewinds(rewinds)
-  const count = new Set(losses.map(({ name }) => name)).size
+  const count = new Set(losses.map(nameOf)).size
   if (!(await confirmChange(`${pluralize(count, 'partition')} will continue without these records`, options))) return
   const failures: string[] = []
-  for (const lost of losses) {
-    const { name, brokerId, loss } = lost
+  for (const loss of losses) {
+    const [name, { brokerId }] = [nameOf(loss), loss]
     // The report is the only reminder, so it stays until the groups are safe.
-    const reason = continued.includes(lost) ? await rewindGroups(kafka, lost, rewinds) : null
+    const reason = continued.includes(loss) ? await rewindGroups(kafka, loss, rewinds) : null
     if (reason !== null) {
       failures.push(`${name}: ${reason}`)
       continue
@@ -73,6 +80,30 @@ async function acceptLoss(kafka: Kafka, selected: readonly string[], options: Co
   }
   if (failures.length > 0) throw new CliError(`some losses could not be accepted:\n  ${failures.join('\n  ')}`)
 }
+
+/** Resolves to false if there are none. */
+async function rewindDivergedGroups(
+  kafka: Kafka,
+  isSelected: (partition: TopicPartition) => boolean,
+  options: ConfirmOptions,
+): Promise<boolean> {
+  const found = await findDivergedGroups(kafka).catch(asKafkaError)
+  if (found instanceof KafkaError) printNote(`warning: ${uncheckedGroups(found)}`)
+  const rewinds = found instanceof KafkaError ? [] : found.filter(isSelected)
+  if (rewinds.length === 0) return false
+  printRewinds(rewinds)
+  if (!(await confirmChange(`${pluralize(rewinds.length, 'offset')} will be moved back`, options))) return true
+  const failures: string[] = []
+  for (const rewind of rewinds) {
+    const reason = await rewindGroups(kafka, rewind, [rewind])
+    if (reason !== null) failures.push(`${nameOf(rewind)}: ${reason}`)
+  }
+  if (failures.length > 0) throw new CliError(`some groups may still skip records:\n  ${failures.join('\n  ')}`)
+  printNote('The groups continue at these offsets.')
+  return true
+}
+
+const nameOf = ({ topic, partition }: TopicPartition): string => `${topic}-${partition}`
 
 function asKafkaError(error: unknown): KafkaError {
   if (!(error instanceof KafkaError)) throw error
@@ -89,7 +120,7 @@ function printRewinds(rewinds: readonly GroupRewind[]): void {
   )
   printRows(rewinds, 'table', {
     GROUP: ({ groupId }) => groupId,
-    PARTITION: ({ topic, partition }) => `${topic}-${partition}`,
+    PARTITION: nameOf,
     FROM: ({ committed }) => committed,
     TO: ({ offset }) => offset,
   })

@@ -19,6 +19,7 @@ import {
 } from '@ottla/client/moves'
 import { CliError } from '@ottla/host/process'
 import { NodeClock } from '@ottla/io-node'
+import { reportedLosses } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { parsePositiveInt } from '../input/positive-int.ts'
@@ -152,7 +153,6 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
     const goals = await goalsOf(layout, admin)
     if (goals.drain?.length) await requireAllTopicsVisible(admin, 'drain a broker')
     const { moves, problems } = planMoves(layout, goals)
-    await refuseUnacceptedLosses(admin, moves)
     const bytes = moves.reduce((sum, move) => sum + copiedBytes(move), 0)
     for (const { message } of problems) printNote(`Warning: ${message}.`)
     if (moves.length === 0) {
@@ -175,23 +175,22 @@ async function planAndMove(options: MoveOptions, goalsOf: GoalsOf): Promise<void
       printNote('Removed the throttle of an earlier run.')
     }
     const unsolved = problems.find(({ kind }) => kind === 'offline' || kind === 'unreplaced')
-    if (unsolved === undefined) return
+    if (unsolved === undefined) return await requireNoLossReports(admin, goals.drain ?? [])
     const remedy = unsolved.kind === 'offline' ? `. ${LOST_BROKER_REMEDY}` : ''
     throw new CliError(`the reassignment is incomplete: ${unsolved.message}${remedy}`)
   })
 }
 
-/** The report of a loss belongs to one replica, and would vanish with it. */
-async function refuseUnacceptedLosses(admin: Admin, moves: readonly Move[]): Promise<void> {
-  const shrinking = moves.filter(({ replicas, target }) => replicas.some((id) => !target.includes(id)))
-  if (shrinking.length === 0) return
-  const targets = new Map(shrinking.map(({ topic, partition, target }) => [`${topic}-${partition}`, target]))
-  for (const { brokerId, replicas } of (await partial(admin.cluster.logDirectories())).succeeded) {
-    for (const { topic, partition, dataLosses } of replicas) {
-      if (dataLosses === undefined || targets.get(`${topic}-${partition}`)?.includes(brokerId) !== false) continue
-      throw new CliError(`${topic}-${partition} has lost records. First run \`ottla cluster accept-loss\``)
-    }
-  }
+/** A broker keeps reporting the losses of its former replicas, but the reports end when it is removed. */
+async function requireNoLossReports(admin: Admin, drained: readonly number[]): Promise<void> {
+  if (drained.length === 0) return
+  const { brokers } = await admin.cluster.describe()
+  const running = brokers.flatMap(({ id, isFenced }) => (drained.includes(id) && !isFenced ? id : []))
+  const [loss] = running.length === 0 ? [] : reportedLosses(await admin.cluster.logDirectories(running))
+  if (loss === undefined) return
+  throw new CliError(
+    `broker ${loss.brokerId} is drained, but only it knows that ${loss.topic}-${loss.partition} has lost records. Run \`ottla cluster accept-loss\` before you stop it`,
+  )
 }
 
 /** Some moves only drop a replica or change the leader, and copy nothing. */

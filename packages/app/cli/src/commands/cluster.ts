@@ -1,9 +1,11 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 
 import { formatAddress } from '@ottla/base'
+import { pushAll } from '@ottla/base/arrays'
 import { isUnavailableApi, type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { checkHealth, type HealthProblem } from '@ottla/platform'
+import { describeLostOffsets } from '@ottla/protocol'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
@@ -22,6 +24,7 @@ import { addCheckMigrationCommand } from './cluster-check-migration.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUncleanCommand } from './cluster-elect.ts'
 import { addDrainCommand, addRebalanceCommand } from './cluster-moves.ts'
+import { findDivergedGroups } from './skipping-groups.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -118,6 +121,10 @@ const SHORT_TIMEOUT_OPTIONS = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 }
 async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   const skipped = new Set<string>()
   const problems = await checkHealth(kafka.engine, kafka.admin(), (check, code) => skipped.add(`${check} (${code})`))
+  // Other problems can make coordinators unavailable, or are losses, whose acceptance moves the groups back.
+  if (problems.every(({ problem }) => ['hanging transaction', 'tiered storage'].includes(problem))) {
+    pushAll(problems, await groupProblems(kafka, skipped))
+  }
   if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
@@ -133,6 +140,20 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   if (problems.length > 0) {
     throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY_EXIT_CODE })
   }
+}
+
+async function groupProblems(kafka: Kafka, skipped: Set<string>): Promise<HealthProblem[]> {
+  const rewinds = await findDivergedGroups(kafka).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error
+    skipped.add(`groups (${error.code})`)
+    return []
+  })
+  return rewinds.map(({ groupId, topic, partition, committed, offset }) => ({
+    kind: 'partition',
+    subject: `${topic}-${partition}`,
+    problem: 'data loss',
+    details: `lacks ${describeLostOffsets([{ from: offset, to: committed }])}, which group ${groupId} has read, so it would skip new records. Run \`ottla cluster accept-loss --dry-run\``,
+  }))
 }
 
 const MAX_PARTITION_ROWS = 10

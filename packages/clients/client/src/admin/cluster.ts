@@ -18,6 +18,7 @@ import {
   decodeBalancerStatus,
   decodeDataLosses,
   decodeDiskSpeed,
+  decodeFormerLosses,
   decodeOffsetTag,
   decodeReplicaCondition,
   ErrorCode,
@@ -111,6 +112,8 @@ export interface LogDirectory {
   readonly isRetentionSuspended?: true
   /** Present for a minute after an Ottla broker has refused a producer because of `ottla.max.producer.ids`. */
   readonly refusesProducers?: true
+  /** Like a replica's `dataLosses`, for the replicas that have moved to other brokers since. */
+  readonly formerLosses?: readonly (TopicPartition & DataLoss)[]
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
     /** The number of records that the replica still has to copy. */
@@ -425,13 +428,15 @@ export async function describeQuorum(
 
 function conditionIn(
   tags: readonly UnknownTag[] | null,
-): Pick<LogDirectory, 'isSlow' | 'strayBytes' | 'isRetentionSuspended' | 'refusesProducers'> {
+): Pick<LogDirectory, 'isSlow' | 'strayBytes' | 'isRetentionSuspended' | 'refusesProducers' | 'formerLosses'> {
+  const formerLosses = decodeFormerLosses(tags)
   const strayBytes = decodeOffsetTag(tags, STRAY_BYTES_TAG)
   return {
     ...(decodeDiskSpeed(tags)?.isSlow === true && { isSlow: true }),
     ...(strayBytes !== null && { strayBytes }),
     ...(tags?.some(({ tag }) => tag === RETENTION_SUSPENDED_TAG) === true && { isRetentionSuspended: true }),
     ...(tags?.some(({ tag }) => tag === PRODUCER_LIMIT_TAG) === true && { refusesProducers: true }),
+    ...(formerLosses.length > 0 && { formerLosses }),
   }
 }
 

@@ -10,7 +10,8 @@
  * - v2: tagged fields of Ottla's own name a replica's condition, its damage, its data losses, and its tiered
  *   storage failures.
  *   Another one reports the speed of a directory: always to other brokers, and to clients if it is slow.
- *   A directory with strays also reports their size, and each reports if a recovery has suspended retention.
+ *   A directory also reports the size of its strays, the data losses of replicas that have moved away, and if a
+ *   recovery has suspended retention.
  *   A request with `PARTITION_TRAFFIC_TAG` also gets the client traffic of each replica.
  * - v3: an error of the whole response. v4: total and usable bytes of the file system, -1 if they are unknown.
  * - v5: whether the directory is cordoned, which means that it gets no new replicas.
@@ -18,7 +19,7 @@
 
 import { DiskError, LoopBudget } from '@ottla/base'
 import { isAllowedOnCluster } from '@ottla/dispatch'
-import type { LogDir, PartitionLog } from '@ottla/log'
+import { type LogDir, type PartitionLog, parsePartitionDir } from '@ottla/log'
 import { CORDONED_DIRECTORIES_SINCE } from '@ottla/metadata'
 import {
   createDescribeLogDirsResponse,
@@ -36,6 +37,7 @@ import {
   ErrorCode,
   encodeDataLosses,
   encodeDiskSpeed,
+  encodeFormerLosses,
   encodeOffsetTag,
   encodePartitionTraffic,
   encodeReplicaCondition,
@@ -101,6 +103,8 @@ function conditionTags(broker: Call['broker'], dir: LogDir, clientId: string): U
   if (speed.isSlow || clientId.startsWith(PEER_CLIENT_ID_PREFIX)) tags.push(encodeDiskSpeed(speed))
   const strayBytes = broker.strayLogs.bytesIn(dir)
   if (strayBytes > 0) tags.push(encodeOffsetTag(STRAY_BYTES_TAG, strayBytes))
+  const formerLosses = dir.losses.former.map((loss) => ({ ...loss, ...parsePartitionDir(loss.partition)! }))
+  if (formerLosses.length > 0) tags.push(encodeFormerLosses(formerLosses))
   if (broker.metadata.configs.brokerValue(RETENTION_SUSPENDED_CONFIG) !== null) flag(RETENTION_SUSPENDED_TAG)
   if (broker.replicas.logs.limits.producerBudget?.isRefusing === true) flag(PRODUCER_LIMIT_TAG)
   return tags.length === 0 ? null : tags

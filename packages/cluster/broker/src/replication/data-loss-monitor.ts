@@ -13,7 +13,7 @@ import {
   settledWithin,
   type Timer,
 } from '@ottla/base'
-import { type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
+import { type FormerLoss, type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
 import { LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
 import type { MetadataUpdate } from '../cluster/metadata-update.ts'
@@ -66,10 +66,11 @@ export class DataLossMonitor {
 
   constructor(broker: Dependencies) {
     this.#broker = broker
+    const { losses } = broker.replicas.logs
     const byPartition = () =>
-      Map.groupBy(broker.replicas.logs.losses.all().filter(isReported), ({ partition }) => partition)
+      Map.groupBy([...losses.all().filter(isReported), ...losses.former()], ({ partition }) => partition)
     broker.metrics.gauge({ group: 'ottla', type: 'Repair', name: 'DataLossPartitionCount' }, () => byPartition().size)
-    broker.metrics.source(() => Array.from(byPartition(), ([name, losses]) => lossSample(name, losses)))
+    broker.metrics.source(() => Array.from(byPartition(), ([name, reports]) => lossSample(name, reports)))
   }
 
   get isRunning(): boolean {
@@ -83,8 +84,9 @@ export class DataLossMonitor {
     const directories = metadata.image.cluster.broker(id)?.directories ?? []
     const names = new Set(Array.from(replicas.all(), ({ name }) => name))
     this.#isRunning = true
+    this.#forgetDeletedTopics()
     for (const entry of losses.all()) {
-      if (!names.has(entry.partition)) losses.remove(entry.partition)
+      if (!names.has(entry.partition)) losses.release(entry.partition, null)
       else if (entry.salvage === undefined) losses.announce(entry)
     }
     for (const replica of replicas.all()) {
@@ -104,6 +106,7 @@ export class DataLossMonitor {
   onMetadataUpdate({ topics, previousImage }: MetadataUpdate): void {
     if (topics === null || !this.#isRunning) return
     const { id, replicas } = this.#broker
+    this.#forgetDeletedTopics()
     const { leaders, followers } = topics.localChanges(id)
     for (const { topicId, partition } of [...leaders, ...followers]) {
       const replica = replicas.get(topicId, partition)
@@ -112,6 +115,11 @@ export class DataLossMonitor {
       if (before !== undefined) this.#reportUncleanElection(replica, before, previousImage)
       this.check(replica)
     }
+  }
+
+  #forgetDeletedTopics(): void {
+    const { metadata, replicas } = this.#broker
+    replicas.logs.losses.removeFormer(({ topicId }) => metadata.newest.topics.topicById(topicId) === undefined)
   }
 
   #reportUncleanElection(replica: Partition, before: PartitionRegistration, { cluster }: MetadataImage): void {
@@ -207,6 +215,11 @@ export class DataLossMonitor {
   async #accept(lossId: string, principal: string): Promise<string | null> {
     const { replicas, logger } = this.#broker
     const { losses } = replicas.logs
+    const former = losses.former().find(({ id }) => id === lossId)
+    if (former !== undefined) {
+      losses.removeFormer((loss) => loss === former)
+      return await this.#recordAcceptance(former, principal)
+    }
     const entry = losses
       .all()
       .filter(isReported)
@@ -217,7 +230,7 @@ export class DataLossMonitor {
     if (replica.awaitsRemoteLog && !replica.lacksRemoteObjects) {
       return 'the partition is still looking for its records in the object store'
     }
-    const { partition, ranges, salvage } = entry
+    const { partition, salvage } = entry
     if (salvage !== undefined) {
       losses.setStatus(entry, 'accepted')
       await losses.save()
@@ -233,14 +246,17 @@ export class DataLossMonitor {
         throw error
       }
     }
-    logger.log('warn', 'an operator accepted the loss of records', {
-      partition,
-      lost: describeLostOffsets(ranges),
-      principal,
-    })
     losses.remove(partition, (other) => other.id === lossId || (salvage !== undefined && !isReported(other)))
-    await losses.save()
+    await this.#recordAcceptance(entry, principal)
     replicas.logs.announce({ topic: replica.topic, partition: replica.index })
+    return null
+  }
+
+  async #recordAcceptance({ partition, ranges }: FormerLoss | LossEntry, principal: string): Promise<null> {
+    const { logger, replicas } = this.#broker
+    const fields = { partition, lost: describeLostOffsets(ranges), principal }
+    logger.log('warn', 'an operator accepted the loss of records', fields)
+    await replicas.logs.losses.save()
     return null
   }
 

@@ -359,7 +359,7 @@ export class ReplicaManager {
   }
 
   async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {
-    const { clock, logs, logger } = this.#options
+    const { clock, logs, logger, metadata } = this.#options
     const slicer = TimeSlicer.of(clock)
     const hasLog = await Promise.all(
       deletes.map(({ topic, topicId, partition }) =>
@@ -368,8 +368,10 @@ export class ReplicaManager {
     )
     const logsToDelete = deletes.filter((_, index) => hasLog[index])
     if (logsToDelete.length === 0) return
+    const hasMoved = ({ topicId, partition }: PartitionLog): boolean =>
+      topicId !== null && metadata.newest.topics.partition(topicId, partition) !== undefined
     this.#deletions = this.#deletions
-      .then(() => logs.delete(logsToDelete))
+      .then(() => logs.delete(logsToDelete, hasMoved))
       .catch((error: unknown) => {
         logger.log('error', 'failed to remove the directories of deleted partitions', {
           partitions: logsToDelete.map(({ topic, partition }) => `${topic}-${partition}`).join(','),

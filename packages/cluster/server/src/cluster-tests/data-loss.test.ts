@@ -1,5 +1,5 @@
 /** A loss that no replica can repair is reported until an operator accepts it, and service then resumes. */
-import { checkHealth } from '@ottla/platform'
+import { checkHealth, reportedLosses } from '@ottla/platform'
 import { describe, expect, it } from 'vitest'
 import { metricFamilies } from '../observability/prometheus.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
@@ -24,9 +24,7 @@ async function start(replicas: number[], properties: Record<string, string> = {}
   for (const offset of OFFSETS) await write(`order ${offset}`)
   const reports = async () => {
     const dirs = await clock.drive(cluster.client().admin().cluster.logDirectories())
-    return dirs.flatMap(({ brokerId, replicas }) =>
-      replicas.flatMap(({ dataLosses = [] }) => dataLosses.map((loss) => ({ ...loss, brokerId }))),
-    )
+    return reportedLosses(dirs)
   }
   return {
     cluster,
@@ -183,6 +181,60 @@ describe('a sole replica', () => {
     await t.restart(1)
     await t.acceptAll()
     expect(await t.clock.drive(groups.list())).toMatchObject([{ groupId: 'billing' }])
+  })
+})
+
+describe('the report of a replica that moves to another broker', () => {
+  async function moved() {
+    const t = await start([1])
+    await t.cluster.add(2, 'broker')
+    t.cluster.kill(1)
+    await t.cluster.replaceDisk(1)
+    await t.restart(1, 2)
+    const move = async (...replicas: number[]): Promise<void> => {
+      await t.clock.drive(
+        t.cluster
+          .client()
+          .admin()
+          .replicas.reassign([{ topic: 'orders', partition: 0, replicas }]),
+      )
+      await t.clock.runFor(5000)
+    }
+    return { ...t, move }
+  }
+  const REPORT = { topic: 'orders', partition: 0, brokerId: 1, ranges: [{ from: 0, to: null }] }
+
+  it('survives the move, a restart and a move back, until it is accepted', async () => {
+    const t = await moved()
+    await t.move(2)
+    expect([t.cluster.leaderOf('orders'), await t.reports()]).toMatchObject([2, [REPORT]])
+    t.cluster.kill(1)
+    await t.restart(1)
+    expect(await t.health()).toMatchObject([{ subject: 'orders-0', problem: 'data loss' }])
+    expect(metricFamilies(t.cluster.metrics(1)).get('ottla_repair_dataloss')!.points).toHaveLength(1)
+    await t.move(1)
+    expect(await t.reports()).toMatchObject([REPORT])
+    await t.acceptAll()
+    expect([await t.health(), t.cluster.disk(1).peek('/kafka/ottla-data-loss')]).toEqual([[], null])
+  })
+
+  it('survives a move while the broker is down', async () => {
+    const t = await moved()
+    await t.move(2, 1)
+    await t.cluster.stop(1)
+    await t.move(2)
+    await t.restart(1)
+    expect(await t.reports()).toMatchObject([REPORT])
+  })
+
+  it.for(['runs', 'is down'])('ends if the topic is recreated while the broker %s', async (state) => {
+    const t = await moved()
+    await t.move(2)
+    if (state === 'is down') await t.cluster.stop(1)
+    const { topics } = t.cluster.client().admin()
+    await t.clock.drive(topics.delete('orders').then(() => topics.create({ name: 'orders', assignments: [[2]] })))
+    if (state === 'is down') await t.restart(1)
+    expect(await t.health()).toEqual([])
   })
 })
 

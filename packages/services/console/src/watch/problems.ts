@@ -1,5 +1,5 @@
 /** Detects cluster problems that need an operator's attention. */
-import { directoryProblems, type HealthProblem, type OutOfSyncReplicas } from '@ottla/platform'
+import { directoryProblems, type HealthProblem, type OutOfSyncReplicas, reportedLosses } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { Problem } from '../api-types.ts'
 import {
@@ -118,17 +118,14 @@ function nodeProblem(kind: 'controller' | 'directory', { subject, details }: Hea
 }
 
 function dataLossProblems({ storage, topics }: ClusterSnapshot): ClusterProblem[] {
-  const affected = storage.directories
-    .flatMap(({ replicas }) => replicas)
-    .filter(({ topic, dataLosses }) => dataLosses !== undefined && topics.has(topic))
+  const affected = reportedLosses(storage.directories)
+    .filter(({ topic }) => topics.has(topic))
     .sort((a, b) => a.partition - b.partition)
   return Array.from(
     Map.groupBy(affected, ({ topic }) => topic),
-    ([subject, replicas]) => {
+    ([subject, reports]) => {
       const losses = new Set(
-        replicas.flatMap(({ partition, dataLosses = [] }) =>
-          dataLosses.map(({ ranges }) => `Partition ${partition}: ${describeLostOffsets(ranges)}.`),
-        ),
+        reports.map(({ partition, ranges }) => `Partition ${partition}: ${describeLostOffsets(ranges)}.`),
       )
       const listed = [...losses].slice(0, MAX_LISTED_LOSSES).join(' ')
       const scope = losses.size > MAX_LISTED_LOSSES ? `all ${losses.size} losses` : 'the loss'
