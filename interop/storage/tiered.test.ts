@@ -95,10 +95,11 @@ test('Apache Kafka and Ottla share a bucket, a partition and a directory', async
   }
 
   const objects = () => readdirSync(root, { recursive: true, withFileTypes: true }).filter((one) => one.isFile())
+  const isMarker = ({ name }: { name: string }) => name.startsWith('ottla-store-')
   expect(objects().length).toBeGreaterThan(60)
   await history.moveTo(3)
   await topics.delete(AT.topic)
-  await until('the objects are deleted', LIMIT_MS, () => objects().length === 0 || undefined)
+  await until('only the marker is left', LIMIT_MS, () => objects().every(isMarker) || undefined)
 })
 
 test('Ottla tiers into MinIO, and names a wrong bucket or key at its start', async () => {
@@ -124,7 +125,7 @@ test('Ottla tiers into MinIO, and names a wrong bucket or key at its start', asy
   await history.tier(1000)
   await ottla.crash()
   await history.check()
-  expect(minio.count('kafka')).toBeGreaterThanOrEqual(3)
+  expect(minio.count('kafka')).toBeGreaterThanOrEqual(4)
   await history.kafka.admin().topics.delete(AT.topic)
-  await until('the objects are deleted', LIMIT_MS, () => minio.count('kafka') === 0 || undefined)
+  await until('only the marker is left', LIMIT_MS, () => minio.count('kafka') === 1 || undefined)
 })

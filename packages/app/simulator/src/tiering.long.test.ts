@@ -4,6 +4,9 @@ import { runSeed } from './run-seed.ts'
 
 const RUN = { seed: 12, operations: 300, tiered: true }
 
+/** Without its marker, the brokers would not use the store at all. */
+const isMarker = (key: string): boolean => key.startsWith('ottla-store-')
+
 afterEach(() => vi.restoreAllMocks())
 
 it('a run with tiered topics uploads, downloads and deletes objects', async () => {
@@ -16,7 +19,10 @@ it('a run with tiered topics uploads, downloads and deletes objects', async () =
 it('loses no record if the store confirms objects which it has not stored', async () => {
   const connect = Reflect.get(SimBucket.prototype, 'connect')
   vi.spyOn(SimBucket.prototype, 'connect').mockImplementation(function (this: SimBucket, clock) {
-    return Object.assign(connect.call(this, clock), { put: () => Promise.resolve() })
+    const store = connect.call(this, clock)
+    const put = store.put.bind(store)
+    store.put = (key, body) => (isMarker(key) ? put(key, body) : Promise.resolve())
+    return store
   })
   expect((await runSeed(RUN)).violations).toEqual([])
 })
@@ -27,7 +33,7 @@ it('finds a store that loses objects after the brokers have verified them', asyn
     const store = connect.call(this, clock)
     const get = store.get.bind(store)
     store.get = (key, range) => {
-      clock.schedule(2000, () => void this.objects.delete(key))
+      if (!isMarker(key)) clock.schedule(2000, () => void this.objects.delete(key))
       return get(key, range)
     }
     return store

@@ -14,9 +14,11 @@ import { AdmissionControl } from './read/admission-control.ts'
 import { type CacheBroker, DownloadCache } from './read/download-cache.ts'
 import { RemoteReplicaLog } from './read/remote-replica-log.ts'
 import { SegmentStore } from './store/segment-store.ts'
+import { type IdentityBroker, StoreIdentity } from './store/store-identity.ts'
 import { DeletedTopics } from './write/deleted-topics.ts'
 import { deleteSegments, obsoleteSegments } from './write/deletions.ts'
 import { JobQueue } from './write/job-queue.ts'
+import { markStore } from './write/mark-store.ts'
 import { repairSegment } from './write/repair.ts'
 import { restoreSegmentMetadata } from './write/restore-metadata.ts'
 import { resumeLostLog } from './write/resume-lost-log.ts'
@@ -25,9 +27,11 @@ import { StraySegments } from './write/stray-segments.ts'
 import { segmentsToUpload, Uploads } from './write/uploads.ts'
 
 const CONCURRENT_RETENTION = 4
+/** How often a broker with a failing partition asks whether the store is back. */
+const PROBE_INTERVAL_MS = 1000
 
 export interface TieringOptions {
-  readonly broker: TieringBroker & MetadataTopicBroker & CacheBroker
+  readonly broker: TieringBroker & MetadataTopicBroker & CacheBroker & IdentityBroker
   readonly logger: Logger
   readonly settings: TieringSettings
   /** `Tiering.close` closes the store and the peers. */
@@ -39,6 +43,7 @@ export interface TieringOptions {
 
 export class Tiering {
   readonly #context: TieringContext
+  readonly #identity: StoreIdentity
   readonly #cache: DownloadCache
   readonly #admissionControl: AdmissionControl
   readonly #quota: StoreQuota
@@ -47,18 +52,21 @@ export class Tiering {
   readonly #uploads = new WeakMap<Partition, Uploads>()
   /** Separate queues, so that a hanging object store does not block retention. */
   readonly #jobs: Readonly<
-    Record<'retention' | 'verification' | 'upload' | 'marking' | 'deletion' | 'reconciliation', JobQueue>
+    Record<'retention' | 'verification' | 'upload' | 'marking' | 'deletion' | 'reconciliation' | 'identity', JobQueue>
   >
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
-  readonly #task: Timer
+  readonly #timers: readonly Timer[]
+  /** True once the failed tasks have been retried against a store that responds. */
+  #hasRetried = false
 
   constructor({ broker, logger, settings, store, peers, removedTopicIds }: TieringOptions) {
+    this.#identity = new StoreIdentity(broker, store, settings.keyPrefix)
     this.#context = {
       broker,
       logger,
       settings,
-      store: new SegmentStore(store, settings),
+      store: new SegmentStore(store, settings, this.#identity),
       topic: new MetadataTopic(broker, peers, logger, settings.metadataTopic),
       metrics: new TieringMetrics(broker.metrics, () => this.#gauges()),
     }
@@ -79,15 +87,18 @@ export class Tiering {
       upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
         dynamicNumber(broker, 'remote.log.manager.copier.thread.pool.size'),
       ),
+      identity: jobs('the object store cannot be identified; trying again', () => 1),
       marking: jobs('the segments of a deleted topic cannot be marked; trying again', () => CONCURRENT_RETENTION),
       deletion: jobs('segments cannot be deleted in the object store; trying again', () =>
         dynamicNumber(broker, 'remote.log.manager.expiration.thread.pool.size'),
       ),
     }
     const intervalMs = broker.config.number('remote.log.manager.task.interval.ms')
-    this.#task = new Scheduler({ clock: broker.clock, logger }).every('tiered storage', intervalMs, () =>
-      this.#runTasks(),
-    )
+    const scheduler = new Scheduler({ clock: broker.clock, logger })
+    this.#timers = [
+      scheduler.every('tiered storage', intervalMs, () => this.#runTasks()),
+      scheduler.every('object store probe', PROBE_INTERVAL_MS, () => this.#probeStore()),
+    ]
   }
 
   /** Call it when the partitions of the broker have applied a metadata image. */
@@ -133,10 +144,25 @@ export class Tiering {
   }
 
   close(): void {
-    this.#task.cancel()
+    for (const timer of this.#timers) timer.cancel()
     for (const jobs of Object.values(this.#jobs)) jobs.close()
     this.#context.topic.close()
     this.#context.store.close()
+  }
+
+  /** Retries failed tasks as soon as the store is back. A failure that outlasts it waits for the regular interval. */
+  #probeStore(): void {
+    if (!this.#partitions.some((partition) => partition.log?.remote != null && remoteLogOf(partition).isFailing)) {
+      this.#hasRetried = false
+      return
+    }
+    this.#jobs.identity.add('probe', async () => {
+      const hasRetried = this.#hasRetried
+      this.#hasRetried = false
+      await this.#identity.check()
+      this.#hasRetried = true
+      if (!hasRetried) this.#runTasks()
+    })
   }
 
   #runTasks(): void {
@@ -144,6 +170,9 @@ export class Tiering {
     const { broker, topic } = context
     const { retention, upload, deletion, reconciliation } = this.#jobs
     this.update()
+    if (this.#identity.id === undefined && topic.isFirstLeader) {
+      this.#jobs.identity.add('marker', () => markStore(context, this.#identity))
+    }
     for (const partition of this.#partitions.filter(
       (partition) => topic.isLoaded(partition) && partition.log!.state !== 'corrupt',
     )) {

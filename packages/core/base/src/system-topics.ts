@@ -7,6 +7,8 @@ export const GROUP_TOPIC = '__consumer_offsets'
 export const TRANSACTION_TOPIC = '__transaction_state'
 export const SHARE_STATE_TOPIC = '__share_group_state'
 export const REMOTE_LOG_METADATA_TOPIC = '__remote_log_metadata'
+/** A default broker config that the brokers set: the id of the marker in the store that holds those segments. */
+export const REMOTE_STORE_ID_CONFIG = 'ottla.remote.storage.id'
 export const SCHEMAS_TOPIC = '_schemas'
 export const DATA_KEY_TOPIC = '_dek_registry_keys'
 export const PERSON_KEY_TOPIC = '_ottla_person_keys'

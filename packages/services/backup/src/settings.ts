@@ -1,5 +1,6 @@
 /** Backs up and restores client quotas and group configs, and accounts for the settings that cannot be copied. */
 import { forEachConcurrently } from '@ottla/base'
+import { REMOTE_STORE_ID_CONFIG } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError, partial } from '@ottla/client'
 import { BALANCER_MOVES_CONFIG, MIRROR_CONFIG_PREFIX, MIRROR_LINK_PREFIX } from '@ottla/protocol'
 import type { ClusterSettings, Run } from './format.ts'
@@ -93,6 +94,7 @@ async function listUncopied(kafka: Kafka): Promise<string[]> {
   const [defaults] = await kafka.admin().configs.describe({ type: 'broker', name: '' })
   return defaults!.entries.flatMap(({ name }) => {
     if (name.startsWith(MIRROR_LINK_PREFIX)) return `mirror ${name.slice(MIRROR_LINK_PREFIX.length)}`
-    return name.startsWith(MIRROR_CONFIG_PREFIX) || name === BALANCER_MOVES_CONFIG ? [] : `broker config ${name}`
+    const isState = name === BALANCER_MOVES_CONFIG || name === REMOTE_STORE_ID_CONFIG
+    return name.startsWith(MIRROR_CONFIG_PREFIX) || isState ? [] : `broker config ${name}`
   })
 }

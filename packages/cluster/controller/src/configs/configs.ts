@@ -1,6 +1,7 @@
 /** Changes of the configs of topics, brokers, groups and client metrics. */
 
 import { hasPlaceholder, splitList } from '@ottla/base'
+import { REMOTE_STORE_ID_CONFIG } from '@ottla/base/system-topics'
 import {
   alterList,
   BALANCER_SETTING_KEYS,
@@ -93,8 +94,9 @@ export class ConfigControl {
   replace(type: number, name: string, configs: ReadonlyMap<string, string>): MetadataRecord[] {
     const newValues: [string, string | null][] = [...configs]
     for (const key of this.#state.configs(type, name).keys()) {
-      // Replacing all configs must not accidentally make mirror topics writable, or resume a paused balancer.
-      const isKept = key.startsWith(MIRROR_CONFIG_PREFIX) || key.startsWith(BALANCER_CONFIG_PREFIX)
+      // Replacing all configs must not make mirror topics writable, resume a paused balancer, or forget the store.
+      const isKept =
+        key.startsWith(MIRROR_CONFIG_PREFIX) || key.startsWith(BALANCER_CONFIG_PREFIX) || key === REMOTE_STORE_ID_CONFIG
       if (!configs.has(key) && !isKept) newValues.push([key, null])
     }
     return this.#validateAndBuildRecords(type, name, newValues)
@@ -313,7 +315,7 @@ export class ConfigControl {
 function checkDynamic(type: number, name: string, changed: readonly [string, string | null][]): void {
   if (type !== ConfigResourceType.BROKER) return
   const isClusterKey = (key: string, value: string): boolean =>
-    name === '' && (isMirrorConfig(key, value) || BALANCER_SETTING_KEYS.includes(key))
+    name === '' && (isMirrorConfig(key, value) || BALANCER_SETTING_KEYS.includes(key) || key === REMOTE_STORE_ID_CONFIG)
   const keys = changed.filter(([key, value]) => value !== null && !isClusterKey(key, value)).map(([key]) => key)
   // Other brokers trust a broker's `ottla.*` configs, so only its properties file may set them.
   const staticOnly = keys.filter((key) => key.startsWith('ottla.'))

@@ -80,13 +80,13 @@ it('shows no key of the store to clients', async () => {
   expect(described).not.toContain('sesame')
 })
 
-it('uploads nothing into a store that lacks the earlier segments, as with a wrong prefix', async () => {
+it('uploads nothing into a marked store that lacks the earlier segments', async () => {
   const t = await TieredCluster.start()
   const written = await t.write(3)
   await t.allRemote()
   const objects = new Map(t.bucket.objects)
   const writeIntoEmptyStore = async (): Promise<string[]> => {
-    t.bucket.objects.clear()
+    for (const key of t.keys('')) t.bucket.objects.delete(key)
     await t.restart(1)
     const later = await t.write(1)
     await t.pass(10_000)
@@ -96,7 +96,7 @@ it('uploads nothing into a store that lacks the earlier segments, as with a wron
   }
   written.push(...(await writeIntoEmptyStore()))
   // One lost object does not stop the uploads.
-  const lost = [...objects.keys()].sort().at(-1)!
+  const lost = [...objects.keys()].findLast((key) => key.endsWith('.rsm-manifest'))!
   for (const [key, bytes] of objects) {
     if (key !== lost) t.bucket.objects.set(key, bytes)
   }

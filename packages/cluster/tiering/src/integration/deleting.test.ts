@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { AT, TieredCluster } from './tiered.test-support.ts'
+import { AT, isMarker, TieredCluster } from './tiered.test-support.ts'
 
 it('applies retention.ms to remote segments', async () => {
   const t = await TieredCluster.start({ configs: { 'retention.ms': '30000' } })
@@ -8,7 +8,7 @@ it('applies retention.ms to remote segments', async () => {
   const kept = await t.write(2)
   await t.pass(12_000)
   expect(await t.read()).toEqual(kept)
-  expect(t.bucket.objects.size).toBe(6)
+  expect(t.keys('')).toHaveLength(6)
 })
 
 it('counts each record once for retention.bytes: not failed uploads, and not after an election', async () => {
@@ -34,7 +34,7 @@ it('frees the disk by the total retention while the store is down', async () => 
   expect([t.log(1).sizeInBytes, t.log(2).sizeInBytes]).toEqual([0, 0])
   t.bucket.heal()
   await t.cluster.until(() => t.metric('RemoteLogMetadataCount') === 0)
-  expect(t.bucket.objects.size).toBe(0)
+  expect(t.keys('')).toEqual([])
 })
 
 it('deletes records inside a remote segment, and remembers that after a kill', async () => {
@@ -64,7 +64,7 @@ it.for([false, true])(
     t.bucket.heal()
     await t.pass(kill ? 80_000 : 8000)
     expect(t.keys().filter((key) => old.includes(key))).toEqual([])
-    expect(t.bucket.objects.size).toBe(6)
+    expect(t.keys('')).toHaveLength(6)
     expect(await t.read()).toEqual(written)
   },
 )
@@ -83,7 +83,7 @@ it.for([false, true])('can be switched off, and on again (broker stopped meanwhi
   if (isStopped) await t.cluster.stop(1)
   await t.set({ 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' })
   if (isStopped) await t.run(t.cluster.start(1))
-  await t.cluster.until(() => t.bucket.objects.size === 0)
+  await t.cluster.until(() => t.keys('').length === 0)
   expect(await t.read()).toEqual(local)
 
   await t.set({ 'remote.storage.enable': 'true', 'remote.log.copy.disable': 'false', 'local.retention.ms': '1' })
@@ -115,7 +115,7 @@ it.for([0, 1, 2, 3, 4, 5])(
   async (step) => {
     const t = await TieredCluster.start({ replicas: step % 2 === 0 ? [1] : [1, 2] })
     let calls = 0
-    t.bucket.fault = () => (calls++ === step ? 'late' : undefined)
+    t.bucket.fault = (_, key) => (!isMarker(key) && calls++ === step ? 'late' : undefined)
     const written = await t.write(1)
     if (step >= 3) {
       await t.allRemote()
@@ -126,7 +126,7 @@ it.for([0, 1, 2, 3, 4, 5])(
     await t.allRemote()
     await t.pass(15_000)
     expect(await t.read()).toEqual(step >= 3 ? [] : written)
-    expect(t.bucket.objects.size).toBe(step >= 3 ? 0 : 3)
+    expect(t.keys('')).toHaveLength(step >= 3 ? 0 : 3)
   },
 )
 

@@ -38,13 +38,13 @@ it('uploads a segment before a gap of billions of offsets, as a compacted topic 
   expect(await t.read(4e9)).toEqual(written.slice(3))
 })
 
-it("writes the objects of Aiven's plug-in", async () => {
+it("writes the objects of Aiven's plug-in, beside its marker", async () => {
   const t = await TieredCluster.start({ properties: { 'rsm.config.key.prefix': 'a/b-' } })
   await t.write(1)
   await t.allRemote()
-  const names = [...t.bucket.objects.keys()].map((key) => key.replace(/-[\w-]{22}(?=[/.])/g, '-ID'))
+  const names = [...t.bucket.objects.keys()].map((key) => key.replace(/-[\w-]{22}(?=[/.]|$)/g, '-ID'))
   const stem = 'a/b-history-ID/0/00000000000000000000-ID'
-  expect(names).toEqual([`${stem}.log`, `${stem}.indexes`, `${stem}.rsm-manifest`])
+  expect(names).toEqual(['a/b-ottla-store-ID', `${stem}.log`, `${stem}.indexes`, `${stem}.rsm-manifest`])
 })
 
 it('hides an aborted transaction whose marker is in a later or a local segment, and uploads no open one', async () => {

@@ -8,6 +8,7 @@ import { loadOptionalParts } from '@ottla/server'
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 
 export const AT = { topic: 'history', partition: 0 }
+export const isMarker = (key: string): boolean => key.includes('ottla-store-')
 type Texts = Readonly<Record<string, string>>
 
 interface Options {
@@ -107,9 +108,9 @@ export class TieredCluster {
     return found
   }
 
-  /** The keys in the bucket with this ending, by offset. */
+  /** The keys of the segments' objects with this ending, by offset. */
   keys(suffix = '.log'): string[] {
-    return [...this.bucket.objects.keys()].filter((key) => key.endsWith(suffix)).sort()
+    return [...this.bucket.objects.keys()].filter((key) => key.endsWith(suffix) && !isMarker(key)).sort()
   }
 
   problems(): ReturnType<typeof checkHealth> {

@@ -101,6 +101,13 @@ export class MetadataTopic {
     return this.#reader?.isLoaded(this.partitionOf(partition)) === true
   }
 
+  /** True for the one broker that leads the first metadata partition, once it has loaded all of them. */
+  get isFirstLeader(): boolean {
+    const { metadata, id } = this.#broker
+    const partitions = metadata.image.topics.topic(METADATA_TOPIC)?.partitions
+    return partitions?.get(0)?.leader === id && [...partitions.keys()].every((index) => this.#reader?.isLoaded(index))
+  }
+
   /** True if this broker leads the metadata partition that describes `partition`. */
   isLeaderFor(partition: PartitionId): boolean {
     const { metadata, id } = this.#broker

@@ -201,8 +201,6 @@ it('reports a lost object until a recheck finds it restored', async () => {
   bucket.objects.clear()
   expect(remote.isRecheckDue).toBe(false)
   expect((await fetch(1)).records.errorCode).toBe(ErrorCode.CORRUPT_MESSAGE)
-  expect(remote.isRecheckDue).toBe(false)
-  await clock.runFor(60_000)
   expect(remote.isRecheckDue).toBe(true)
   await expect(clock.drive(remote.recheckLost())).rejects.toThrow()
   expect(remote.problem).toContain('offset 1 cannot be read')

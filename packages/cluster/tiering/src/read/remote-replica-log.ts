@@ -23,7 +23,6 @@ import type { DownloadCache, Steps } from './download-cache.ts'
 import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
 const PREFETCH_CHUNKS = 4
-const RECHECK_INTERVAL_MS = 60_000
 /** The minimum interval between log messages for one partition. */
 const LOG_INTERVAL_MS = 60_000
 
@@ -44,7 +43,6 @@ export class RemoteReplicaLog implements RemoteLog {
   readonly #log: PartitionLog
   readonly #segments: PartitionSegments
   #nextLogAtMs = 0
-  #recheckAtMs = 0
   /** The gaps that remained after catching up with the metadata topic. */
   #gaps: readonly Gap[] = []
   /** True if the store has no segments for `#gaps` either. */
@@ -99,6 +97,13 @@ export class RemoteReplicaLog implements RemoteLog {
       return 'the log was lost and has restarted at offset 0. Its earlier segments are still in the object store until retention passes their offsets, but cannot be served'
     }
     return this.verifier.problem
+  }
+
+  /** True if `problem` may name a failure that the return of the store would end. */
+  get isFailing(): boolean {
+    const hasUploadFailed = this.uploadProblem !== null && this.#partition.isLeader
+    const isUnreadable = this.#lost !== null || this.#gaps.length > 0 || this.verifier.problem !== null
+    return hasUploadFailed || isUnreadable || this.#partition.awaitsRemoteLog
   }
 
   /** True if `checkGaps` has anything to examine or to withdraw. */
@@ -158,14 +163,12 @@ export class RemoteReplicaLog implements RemoteLog {
       maxBytes: 1,
       message: 'its segment is missing. Check the bucket and the prefix',
     }
-    this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
   }
 
   /** Retries the read that has failed, so that a restored object is noticed even if no client reads it. */
   async recheckLost(): Promise<void> {
     const lost = this.#lost
     if (lost === null) return
-    this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
     const { offset, maxBytes } = lost
     if (offset >= this.#log.logStartOffset) {
       const request = { offset, maxBytes, limitOffset: Infinity, minOneBatch: true, readCommitted: true }
@@ -175,7 +178,7 @@ export class RemoteReplicaLog implements RemoteLog {
   }
 
   get isRecheckDue(): boolean {
-    return this.#lost !== null && this.#context.broker.clock.monotonic() >= this.#recheckAtMs
+    return this.#lost !== null
   }
 
   /** With partially loaded metadata, a segment may seem complete although a later record deleted it. */
@@ -208,7 +211,6 @@ export class RemoteReplicaLog implements RemoteLog {
       const { errorCode, message } = this.#reportFailure(error)
       if (isLostObject(error) && request.offset >= (this.#lost?.end ?? 0)) {
         this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
-        this.#recheckAtMs = this.#context.broker.clock.monotonic() + RECHECK_INTERVAL_MS
       }
       return { records: emptyReadResult(request.offset, errorCode), aborted: [] }
     }

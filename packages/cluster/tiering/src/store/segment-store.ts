@@ -1,4 +1,4 @@
-/** Puts, gets and deletes the objects of segments. Calls reject with ObjectStoreError or BadObjectError. */
+/** Puts, gets and deletes the objects of segments. Rejects with ObjectStoreError, BadObjectError or WrongStoreError. */
 import { type ByteRange, type ObjectStore, ObjectStoreError, type Uuid } from '@ottla/base'
 import { formatEpochCheckpoint, type SegmentFiles } from '@ottla/log'
 import type { TieringSettings } from '../context.ts'
@@ -19,6 +19,7 @@ import {
   segmentOfManifest,
   verifyIndex,
 } from './layout.ts'
+import type { StoreIdentity } from './store-identity.ts'
 import { findInvalidBatch } from './verify-batches.ts'
 
 /** True if the store has responded, but the object is missing or unusable. */
@@ -29,12 +30,15 @@ export function isLostObject(error: unknown): boolean {
 }
 
 export class SegmentStore {
+  /** An empty mount point accepts every write and deletion, and lists nothing, so those calls check this first. */
+  readonly identity: Pick<StoreIdentity, 'check'>
   readonly #store: ObjectStore
   readonly #settings: TieringSettings
   /** Where `verify` last found an invalid batch. Retries look there first, instead of downloading everything again. */
   readonly #damagedPositions = new WeakMap<RemoteSegment, number>()
 
-  constructor(store: ObjectStore, settings: TieringSettings) {
+  constructor(store: ObjectStore, settings: TieringSettings, identity: Pick<StoreIdentity, 'check'>) {
+    this.identity = identity
     this.#store = store
     this.#settings = settings
   }
@@ -49,12 +53,14 @@ export class SegmentStore {
   }
 
   async hasObjects(partition: PartitionId): Promise<boolean> {
+    await this.identity.check()
     for await (const _ of this.#store.list(this.#settings.keyPrefix + folderOf(partition))) return true
     return false
   }
 
   /** The segments that the partition's manifests describe. Skips invalid manifests. */
   async *discover(partition: PartitionId, isWanted: (id: Uuid) => boolean): AsyncGenerator<RemoteSegment> {
+    await this.identity.check()
     for await (const { key } of this.#store.list(this.#settings.keyPrefix + folderOf(partition))) {
       const id = manifestIdOf(key)
       if (id === null || !isWanted(id)) continue
@@ -77,9 +83,12 @@ export class SegmentStore {
       transaction: files.transactionIndex,
     }
     const key = this.#keyOf(segment)
+    await this.identity.check()
     await this.#store.put(`${key}.log`, files.log)
     await this.#store.put(`${key}.indexes`, formatIndexes(indexes))
     await this.#store.put(`${key}.rsm-manifest`, formatManifest(segment, indexes, this.#settings.chunkBytes))
+    // The volume may have been unmounted during the upload.
+    await this.identity.check()
   }
 
   async has(segment: RemoteSegment): Promise<boolean> {
@@ -110,6 +119,7 @@ export class SegmentStore {
 
   /** Rejects unless the manifest, all indexes and all batches are valid. Downloads the whole segment. */
   async verify(segment: RemoteSegment): Promise<void> {
+    await this.identity.check()
     const manifest = await this.manifest(segment)
     const reads = INDEX_NAMES.map((name) => this.index(segment, manifest, name))
     if (segment.size > 0) reads.push(this.records(segment, { position: segment.size - 1, length: 1 }))
@@ -128,6 +138,7 @@ export class SegmentStore {
 
   async delete(segment: RemoteSegment): Promise<void> {
     const key = this.#keyOf(segment)
+    await this.identity.check()
     for (const suffix of ['.rsm-manifest', '.indexes', '.log']) await this.#store.delete(key + suffix)
   }
 

@@ -3,6 +3,7 @@ import type { Partition } from '@ottla/broker'
 import { type RemoteHistory, RemoteLogError } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { TieringContext } from '../context.ts'
+import { WrongStoreError } from '../store/store-identity.ts'
 import { restoreSegmentMetadata } from './restore-metadata.ts'
 
 /** Ends `Partition.awaitsRemoteLog`. The log continues after the newest remote segment that extends it, if any. */
@@ -13,8 +14,14 @@ export async function resumeLostLog(context: TieringContext, partition: Partitio
   await topic.catchUp(partition)
   // The store may also hold a history that a restored cluster has abandoned, so surviving metadata takes precedence.
   const isAllLost = partition.log!.endOffset === 0 && topic.segments.of(partition).all.length === 0
-  if (isAllLost) await restoreSegmentMetadata(context, partition, { restoresAll: true })
+  try {
+    if (isAllLost) await restoreSegmentMetadata(context, partition, { restoresAll: true })
+  } catch (error) {
+    partition.lacksRemoteObjects = error instanceof WrongStoreError
+    throw error
+  }
   const end = await findRemoteEnd(context, partition)
+  partition.lacksRemoteObjects = false
   const resume = async (): Promise<void> => {
     if (!partition.awaitsRemoteLog || partition.leaderEpoch !== leaderEpoch) return
     if (end === null) return partition.endRemoteLogSearch()

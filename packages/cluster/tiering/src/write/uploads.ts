@@ -67,12 +67,13 @@ export class Uploads {
     return ageMs < 0 || ageMs >= copyLagMs
   }
 
-  /** A wrong bucket or prefix, or a mount that has gone, would split the partition across two locations. */
+  /** A partition must not be split across two locations, even if the store is not marked yet, or was marked by hand. */
   async #checkStore(): Promise<void> {
     const { store, topic } = this.#context
     const earlier = [...topic.segments.of(this.#partition).finishedAfter(this.#partition.log!.logStartOffset)]
     const last = earlier.at(-1)
     if (last !== undefined && !(await store.has(last)) && !(await store.has(earlier[0]!))) {
+      await store.identity.check()
       const { topic: name, index } = this.#partition
       throw new Error(
         `cannot upload: ${store.url} does not contain the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, mount their volume, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
