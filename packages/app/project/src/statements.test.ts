@@ -183,6 +183,20 @@ it('replaces a failed query and gives the reason, instead of reporting a match',
     .toBe('{"TOTAL":5000000000}\n')
 }, 60_000)
 
+it('fails if a failed query fails again, after making the other changes', async () => {
+  await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE) })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  use(cluster)
+  await kafka.producer().send('orders', { key: 'a', value: '{"total":5000000000}' })
+  await expect.poll(() => output('sql', 'show queries'), { timeout: 15_000 }).toContain('ERROR')
+  for (const large of [LARGE, LARGE.replace('> 10', '> 11')]) {
+    const { code, err } = await run('apply', '-f', projectWith(ORDERS, large, SUMS))
+    expect(err).toMatch(/CSAS_LARGE_\d+ has failed again.*5000000000/)
+    expect(code).toBe(1)
+  }
+  expect(await output('sql', 'show queries')).toContain('CTAS_SUMS')
+}, 60_000)
+
 it('names every step that a query needs to start over', async () => {
   await using cluster = await startKafka({ project: projectWith(ORDERS, LARGE, SUMS) })
   await using kafka = new Kafka({ brokers: cluster.brokers })

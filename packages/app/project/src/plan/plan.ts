@@ -49,7 +49,10 @@ function readsResults({ kind, name }: Change, { connectors, statements }: Projec
   return statements.some(({ topic, create }) => create.select !== null && names.includes(topic))
 }
 
-/** Stops at the first change that fails, and rejects with ProjectError. A new plan has the remaining changes. */
+/**
+ * Stops at the first change that fails, and rejects with ProjectError. A new plan has the remaining changes. Also
+ * rejects if a query that had failed fails again.
+ */
 export async function applyPlan({ changes }: Plan): Promise<void> {
   for (const [done, { action, kind, name, apply }] of changes.entries()) {
     await apply().catch((cause: unknown) => {
@@ -57,4 +60,6 @@ export async function applyPlan({ changes }: Plan): Promise<void> {
       throw new ProjectError([`cannot ${action} ${kind} ${name}: ${messageOf(cause)}`, progress], { cause })
     })
   }
+  const problems = (await Promise.all(changes.map(async ({ verify }) => (await verify?.()) ?? []))).flat()
+  if (problems.length > 0) throw new ProjectError([...problems, 'All changes were made.'])
 }

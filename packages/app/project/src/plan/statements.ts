@@ -2,7 +2,8 @@ import { sleep } from '@ottla/base'
 import { partial } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { SCHEMA_TYPES, type Source, sourceNamesOf, typeText } from '@ottla/sql'
-import { SqlClient, SqlServerError } from '@ottla/sql/client'
+import { type QueryInfo, SqlClient, SqlServerError } from '@ottla/sql/client'
+import { messageOf } from '../error.ts'
 import type { Project } from '../read/project.ts'
 import { asReplacement, type DeclaredStatement, inputsOf, isSameDefinition } from '../read/statements.ts'
 import { haveRecords } from './topics.ts'
@@ -10,6 +11,8 @@ import type { Draft } from './types.ts'
 
 /** How long a connector gets to create a topic and describe its records. */
 const CONNECTOR_TIMEOUT_MS = 60_000
+/** How long a query that had failed is watched after its replacement. */
+const RECOVERY_TIMEOUT_MS = 60_000
 const POLL_INTERVAL_MS = 250
 
 /** Resolves to the application ids of the queries that the plan ends. */
@@ -17,8 +20,7 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
   const { statements } = project
   const sql = typeof draft.sql === 'string' ? new SqlClient({ url: draft.sql }) : await draft.sql()
   const sources = await sql.sources()
-  const [shown] = await sql.execute('show queries;')
-  const queries = shown?.['@type'] === 'queries' ? shown.queries : []
+  const queries = await listQueries(sql)
   const sinks = queries.flatMap((query) => query.sinks)
   const pending = new Set<string>()
   const retyped = new Set<string>()
@@ -29,7 +31,7 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
     // A query keeps the column types with which it was planned until it is replaced, even by the same text.
     if (isRetyped(statement, existing, retyped)) retyped.add(name)
     const failed = queries.find((query) => query.state === 'ERROR' && query.queryString === existing?.statement)
-    if (failed !== undefined) draft.notes.push(`${failed.id} has failed, and may fail again: ${failed.error}`)
+    if (failed !== undefined) draft.notes.push(`${failed.id} has failed: ${failed.error}`)
     const isCurrent = isComplete && failed === undefined && !retyped.has(name)
     if (existing !== undefined && isCurrent && isSameDefinition(existing.statement, create.text)) continue
     // A new query keeps its text, from which it derives the application id of any state that the cluster has.
@@ -51,7 +53,8 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
       }
     }
     const action = existing === undefined ? 'create' : 'update'
-    draft.changes.push({ action, kind: create.kind, name, details: create.text.split('\n'), apply })
+    const verify = async (): Promise<string | null> => (failed ? await checkRecovery(sql, failed, draft) : null)
+    draft.changes.push({ action, kind: create.kind, name, details: create.text.split('\n'), apply, verify })
   }
   const dropped = draft.prune === true ? sources.filter(({ name }) => !statements.some((own) => own.name === name)) : []
   for (const { kind, name } of dropped) {
@@ -59,6 +62,28 @@ export async function planStatements(project: Project, draft: Draft): Promise<st
     draft.changes.push({ action: 'delete', kind, name, details, apply: () => drop(sql, kind, name) })
   }
   return queries.flatMap((query) => (dropped.some(({ name }) => query.sinks.includes(name)) ? query.applicationId : []))
+}
+
+async function listQueries(sql: SqlClient): Promise<readonly QueryInfo[]> {
+  const [shown] = await sql.execute('show queries;')
+  return shown?.['@type'] === 'queries' ? shown.queries : []
+}
+
+/** A replacement starts as `RUNNING`, and shows only by catching up that it has passed the cause of the failure. */
+async function checkRecovery(sql: SqlClient, { id, sinks }: QueryInfo, draft: Draft): Promise<string | null> {
+  const timeout = new AbortController()
+  const timer = draft.kafka.engine.world.clock.schedule(RECOVERY_TIMEOUT_MS, () => timeout.abort())
+  try {
+    await sql.caughtUp(timeout.signal, sinks)
+    return null
+  } catch (error) {
+    const failure = (await listQueries(sql)).find((query) => query.id === id)?.error ?? null
+    if (failure !== null) return `${id} has failed again: ${failure}`
+    const reason = timeout.signal.aborted ? 'it has not caught up yet. Check it with SHOW QUERIES' : messageOf(error)
+    return `cannot tell whether ${id} has recovered: ${reason}`
+  } finally {
+    timer.cancel()
+  }
 }
 
 /** True if the statement changes the type of a column, or reads one of `retyped`. */

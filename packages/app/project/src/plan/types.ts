@@ -49,6 +49,8 @@ export interface Change {
   /** Never contains secrets. */
   readonly details: readonly string[]
   readonly apply: () => Promise<unknown>
+  /** Runs after all changes. Resolves to a problem if this one has not had its effect. */
+  readonly verify?: () => Promise<string | null>
 }
 
 export interface Plan {
