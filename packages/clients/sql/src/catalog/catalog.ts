@@ -32,6 +32,8 @@ export interface PersistentQuery extends Tolerances {
   readonly disabledRules?: readonly RuleName[]
   /** True if the first source had one partition when the query was created. */
   readonly hasSinglePartition?: boolean
+  /** The checksums of the versions that it has replaced, oldest first. */
+  readonly earlierVersions?: readonly number[]
   /** A paused query keeps its group and serves pull queries, but processes nothing. */
   readonly isPaused?: boolean
 }

@@ -2,6 +2,7 @@
 
 import { crc32c } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
+import { fetchTopicRights } from '@ottla/platform'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { createWriter } from '../formats/writer.ts'
 import {
@@ -31,10 +32,10 @@ import type { Catalog, Command, PersistentQuery } from './catalog.ts'
 import { checkKey, declareSink, declareSource } from './declare.ts'
 import { commandInDialect, DIALECT_VERSION, identifyingTexts, RELEASED_DIALECTS, storedPlanOf } from './migration.ts'
 import { checkProperties, integerProperty } from './properties.ts'
-import { checkUpgrade, upgradedSources } from './query-changes.ts'
+import { checkUpgrade, UpgradeError, upgradedSources } from './query-changes.ts'
 import { hasRawKey, keyColumns, type Source, valueColumns } from './source.ts'
 import { incompatibleSourceChange } from './source-changes.ts'
-import { findStoredQuery } from './stored-query.ts'
+import { findStoredQuery, findSuccessor, hasSameDefinition, versionsBefore } from './stored-query.ts'
 import { describeTopicConfigs, topicInspector } from './topic-inspector.ts'
 
 export type Change = Extract<Statement, { readonly type: 'create' | 'insert select' | 'drop' | QueryAction }>
@@ -74,7 +75,16 @@ async function draftForExistingState(
   const command = await draftCommand(statement, catalog, environment)
   if (command === null || !('query' in command)) return command
   const { query } = command
-  if (query === null || catalog.queries.has(query.id)) return command
+  if (query === null) return command
+  const current = catalog.queries.get(query.id)
+  const stored = await (current ? findSuccessor(current, environment) : findStoredQuery(query, catalog, environment))
+  if (stored !== null) {
+    const continued = await continueStoredQuery(stored, query, statement, catalog, environment)
+    return command.type === 'create'
+      ? { ...command, source: continued.sink, query: continued }
+      : { ...command, query: continued }
+  }
+  if (current !== undefined) return command
   const { groups } = (environment.runner ?? environment.kafka).admin()
   const hasState = async (applicationId: string): Promise<boolean> => (await groups.committed(applicationId)).length > 0
   // Starting over under a new application id would repeat the query's output.
@@ -84,18 +94,43 @@ async function draftForExistingState(
     await refuseChangedJoinMode({ ...query, applicationId }, environment)
     return dialect === DIALECT_VERSION ? command : commandInDialect({ ...command, query }, { dialect, applicationId })
   }
-  const stored = await findStoredQuery(query, catalog, environment)
-  if (stored === null) return command
-  if (command.type === 'create') {
-    const create = statement as Create & Statement
-    const continued = await planUpgrade(stored, create, create.select!, catalog, environment)
-    return { ...command, source: continued.sink, query: continued }
+  return command
+}
+
+/** Plans `draft` as the next version of the query whose state a mirror has copied. */
+async function continueStoredQuery(
+  stored: PersistentQuery,
+  draft: PersistentQuery,
+  statement: Change,
+  catalog: Catalog,
+  environment: Environment,
+): Promise<PersistentQuery> {
+  const { kind, name, topic } = draft.sink
+  const refusal = (problem: string): SqlError =>
+    new SqlError(
+      `cannot continue the query that has filled ${kind} ${name}: ${problem}. Use another name, or keep its results by declaring it as it last ran: ${stored.statement}`,
+    )
+  if (!hasSameDefinition(stored, draft)) {
+    // As in `show queries`, only the readers and writers of its results may see a query's text.
+    const { mayRead, mayWrite } = await fetchTopicRights(environment.kafka, topic)
+    if (!mayRead && !mayWrite) throw new SqlError(`permission denied: this statement requires WRITE on topic ${topic}`)
+    if (environment.runner === undefined) throw refusal('only a SQL server can replace a query in place')
   }
-  const { text, select } = statement as InsertSelect & Statement
-  const { sources } = await planPersistent(text, select, catalog, environment, stored)
-  const continued = { ...stored, ...settingsOf(environment), statement: text, sources, sink: query.sink }
-  await withQuota(environment.cpu, () => checkUpgrade(stored, continued, environment.onProblem))
-  return { ...command, query: continued }
+  try {
+    if (statement.type === 'create') {
+      // A replacement keeps the settings of the query in the catalog, whose draft has them.
+      const previous = { ...(catalog.queries.has(draft.id) && draft), ...stored }
+      return await planUpgrade(previous, statement, statement.select!, catalog, environment)
+    }
+    const { text, select } = statement as InsertSelect & Statement
+    const { sources } = await planPersistent(text, select, catalog, environment, stored)
+    const settings = { ...settingsOf(environment), ...tolerancesOf(environment) }
+    const continued = { ...stored, ...settings, statement: text, sources, sink: draft.sink }
+    await withQuota(environment.cpu, () => checkUpgrade(stored, continued, environment.onProblem))
+    return continued
+  } catch (error) {
+    throw error instanceof UpgradeError ? refusal(error.problem) : error
+  }
 }
 
 /**
@@ -191,6 +226,7 @@ async function planUpgrade(
     statement: text,
     sources,
     sink,
+    earlierVersions: versionsBefore(previous, { statement: text, sources }),
   }
   await withQuota(environment.cpu, () => checkUpgrade(previous, query, environment.onProblem))
   return query

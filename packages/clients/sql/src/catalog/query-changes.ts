@@ -22,7 +22,7 @@ export function checkUpgrade(before: PersistentQuery, after: PersistentQuery, on
   }
   const [old, next] = [versionOf(before), versionOf(after)]
   const problem = describeChange(traitsOf(old), traitsOf(next)) ?? incompatibleSinkChange(before.sink, after.sink)
-  if (problem !== null) throw upgradeError(before, problem)
+  if (problem !== null) throw new UpgradeError(before, problem)
   checkPrunedColumns(old, next, onProblem)
   if (after.unmask && !before.unmask && after.sources.length > 1) {
     onProblem(
@@ -70,14 +70,17 @@ export function upgradedSources(
   current: readonly Source[],
   onProblem: ProblemListener,
 ): Source[] {
-  const trait = (sources: readonly Source[]): Trait => ({
-    name: 'the sources',
-    text: sources
-      .map(({ statement, kind, name }) => `${statement === '' ? 'undeclared ' : ''}${kind} ${name}`)
-      .join(', '),
-  })
-  const problem = describeChange([trait(query.sources)], [trait(current)])
-  if (problem !== null) throw upgradeError(query, problem)
+  const traits = (sources: readonly Source[]): Trait[] => [
+    {
+      name: 'the sources',
+      text: sources
+        .map(({ statement, kind, name }) => `${statement === '' ? 'undeclared ' : ''}${kind} ${name}`)
+        .join(', '),
+    },
+    { name: 'the topics of the sources', text: sources.map(({ topic }) => topic).join(', ') },
+  ]
+  const problem = describeChange(traits(query.sources), traits(current))
+  if (problem !== null) throw new UpgradeError(query, problem)
   return current.map((source, index) => {
     const { columns } = query.sources[index]!
     const names = new Set(columns.map(({ name }) => name))
@@ -85,7 +88,7 @@ export function upgradedSources(
     // The state was computed with the types of the first sample, which a later sample must not change.
     if (source.value.format === 'AUTO') return { ...source, columns: names.size === 0 ? [] : [...columns, ...added] }
     if (added.length > 0 && hasGroups(select) && mentionsColumn(select, ['_VALUE'])) {
-      throw upgradeError(query, `its groups were computed from a _value without the new column ${added[0]!.name}`)
+      throw new UpgradeError(query, `its groups were computed from a _value without the new column ${added[0]!.name}`)
     }
     if (select.joins.length === 0) return source
     const selectsAll = select.items.some((item) => isStar(item) && item.struct === null)
@@ -100,12 +103,18 @@ export function upgradedSources(
   })
 }
 
-function upgradeError({ id, sink: { name, topic } }: PersistentQuery, problem: string): SqlError {
-  // A topic with a name of its own may have other writers, and a new query can take it over.
-  const deletion = topic === name ? `, and then delete its results with \`ottla topic delete ${topic}\`` : ''
-  return new SqlError(
-    `${id} cannot be replaced in place: ${problem}. Use another name, or terminate ${id} first, which discards its state and offsets${deletion}`,
-  )
+export class UpgradeError extends SqlError {
+  /** The difference, without the advice. */
+  readonly problem: string
+
+  constructor({ id, sink: { name, topic } }: PersistentQuery, problem: string) {
+    // A topic with a name of its own may have other writers, and a new query can take it over.
+    const deletion = topic === name ? `, and then delete its results with \`ottla topic delete ${topic}\`` : ''
+    super(
+      `${id} cannot be replaced in place: ${problem}. Use another name, or terminate ${id} first, which discards its state and offsets${deletion}`,
+    )
+    this.problem = problem
+  }
 }
 
 interface Version {

@@ -3,8 +3,19 @@ import type { ColumnDefinition, SourceKind } from '../language/syntax.ts'
 import type { SqlType } from '../types/type.ts'
 
 /** `AUTO` is the format of an inferred declaration: a record has a schema id, or is JSON, text or bytes. */
-export type Format =
-  'KAFKA' | 'JSON' | 'JSON_SR' | 'AVRO' | 'PROTOBUF' | 'PROTOBUF_NOSR' | 'DELIMITED' | 'NONE' | 'AUTO'
+export const FORMATS = [
+  'KAFKA',
+  'JSON',
+  'JSON_SR',
+  'AVRO',
+  'PROTOBUF',
+  'PROTOBUF_NOSR',
+  'DELIMITED',
+  'NONE',
+  'AUTO',
+] as const
+
+export type Format = (typeof FORMATS)[number]
 
 export type Column = ColumnDefinition
 

@@ -1,6 +1,18 @@
 /** The types of columns and expressions. They are plain JSON, so that a command can store them. */
 
-type PrimitiveKind = 'BOOLEAN' | 'INTEGER' | 'BIGINT' | 'DOUBLE' | 'STRING' | 'BYTES' | 'DATE' | 'TIME' | 'TIMESTAMP'
+export const PRIMITIVE_KINDS = [
+  'BOOLEAN',
+  'INTEGER',
+  'BIGINT',
+  'DOUBLE',
+  'STRING',
+  'BYTES',
+  'DATE',
+  'TIME',
+  'TIMESTAMP',
+] as const
+
+type PrimitiveKind = (typeof PRIMITIVE_KINDS)[number]
 
 export interface Field {
   readonly name: string

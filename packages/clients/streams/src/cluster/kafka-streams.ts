@@ -86,6 +86,7 @@ export class KafkaStreams {
       acceptChanges: options.acceptChanges ?? [],
       deadLetterTopic: parkingTopic,
       hasReports: options.reportIntervalMs !== 0,
+      beforeStart: options.beforeStart,
     })
     this.#queries = new Queries({
       kafka,

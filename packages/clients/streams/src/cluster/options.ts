@@ -141,6 +141,8 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly taskPool?: TaskPool
   /** @internal Joins the group, which keeps its offsets from expiring, and serves queries, but reads no input. */
   readonly isPaused?: boolean
+  /** @internal Awaited whenever the instance is about to join its group. May reject to fail the instance. */
+  readonly beforeStart?: (() => Promise<void>) | undefined
   /** @internal Called before each record. While it returns false, processing pauses. May throw to fail the instance. */
   readonly mayProcess?: (() => boolean) | undefined
   /** @internal Receives each change in the size of the active tasks' in-memory state, in bytes. May throw on growth. */
@@ -171,6 +173,7 @@ const OPTION_RULES: OptionRules<KafkaStreamsOptions> = {
   watermarks: option.anyOf(option.boolean, option.object),
   taskPool: option.internal,
   isPaused: option.boolean,
+  beforeStart: option.function,
   mayProcess: option.function,
   onStateChange: option.function,
   ...HANDLER_OPTIONS,

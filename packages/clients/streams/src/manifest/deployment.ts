@@ -43,6 +43,7 @@ export interface DeploymentOptions {
   readonly acceptChanges: readonly string[]
   readonly deadLetterTopic: string | undefined
   readonly hasReports: boolean
+  readonly beforeStart?: (() => Promise<void>) | undefined
 }
 
 /** Receives the internal topics that the manifest has recorded, which no pattern may match. */
@@ -169,6 +170,7 @@ export class Deployment {
     // The verdict of a restore or a failover is in the topic by the time it becomes writable.
     const readOnlyReason = await this.#store.readOnlyReason()
     if (readOnlyReason !== null) return `its offsets and state: ${readOnlyReason}` as const
+    await this.#options.beforeStart?.()
     const recorded = await this.#store.read()
     const cluster = new ClusterState(kafka, applicationId)
     const hold = await this.#holdOf(recorded, cluster)

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ManifestStore } from '@ottla/platform'
 import { SqlClient } from '@ottla/sql/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { clientOf, inserts, ORDERS, queriesOf, rowsOf, SALES, SECURED, SOON, setUp } from '../servers.test-support.ts'
@@ -55,6 +56,19 @@ it('continues replaced queries and their readers when they are declared again wi
   expect(await applications(standby)).toEqual(before)
   expect(await valuesOf(standby, 'select * from regions')).toEqual(['EU,18', 'US,3'])
   expect(await valuesOf(standby, 'select total from archive')).toEqual(['1', '10', '2', '3', '5'])
+}, 120_000)
+
+it('retries a failed query as soon as it is replaced by the same text', async () => {
+  const { sql, kafka } = await setUp()
+  await sql.execute(ORDERS + replacing(SALES) + replacing(SALES) + inserts('EU'))
+  await sql.caughtUp()
+  const store = new ManifestStore(kafka, (await queriesOf(sql))[0]!.applicationId)
+  await store.write('inexact', 'a test')
+  await expect.poll(async () => (await queriesOf(sql))[0]!.state, SOON).toBe('ERROR')
+  await store.write('inexact', null)
+  await sql.execute(replacing(SALES))
+  expect(await queriesOf(sql)).toMatchObject([{ error: null }])
+  expect(await valuesOf(sql, 'select * from sales')).toEqual(['EU,1'])
 }, 120_000)
 
 it('lets a replaced join select more columns of the rows that it has stored', async () => {

@@ -188,6 +188,7 @@ class Runner {
         taskPool: this.#options.taskPool,
         ...(directory && { stateDir: directory.pathOf(query.applicationId) }),
         onStateChange: accounts.memory.resize,
+        beforeStart: () => storeQuery(environment().kafka, query, onProblem),
         mayProcess: () => {
           accounts.memory.check()
           return cpu?.isExceeded !== true
@@ -195,9 +196,6 @@ class Runner {
         applicationServer: peers.address,
         askServer: (to, path) => peers.queryPeer(to, query.id, path),
       },
-    )
-    await storeQuery(environment().kafka, query).catch((error: Error) =>
-      onProblem(`cannot store the query beside its state, so it may not continue on a mirror: ${error.message}`),
     )
     if (this.#isStopped) return
     this.running = running
@@ -241,7 +239,8 @@ export class Runners {
     const queries = this.#isClosed ? new Map<string, PersistentQuery>() : this.#options.log.catalog.queries
     for (const [id, runner] of this.#runners) {
       const query = queries.get(id)
-      if (isSameVersion(runner.query, query)) continue
+      // Whoever replaces or resumes a failed query has probably removed the cause, and should not await the backoff.
+      if (runner.error === null ? isSameVersion(runner.query, query) : runner.query === query) continue
       this.#runners.delete(id)
       this.#retire(runner.applicationId, runner)
       // After a truncation of the command log, the same id can belong to another query.
