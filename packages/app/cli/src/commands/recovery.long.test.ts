@@ -1,6 +1,7 @@
 // Restores and fails over a cluster with busy SQL queries. The input that each cluster ends up with is the judge:
 // a query either equals it, or is stopped and names the rebuild after which it does.
 import { randomBytes } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, readRanges, string, topic } from '@ottla/client'
@@ -260,6 +261,28 @@ it('the queries of both clusters can keep running during a failback', LONG, asyn
   await primary.ottla('mirror', 'reverse', 'dr', '--yes')
   expect(await primary.recover()).toBe(0)
   for (const { id } of declared) expect(await memberHosts(standby.kafka, id)).toEqual([])
+})
+
+it('a reversal saves what the old source receives until it is read-only', LONG, async () => {
+  const [primary, standby] = [await Site.withQueries(), await Site.start()]
+  await standby.mirror(primary)
+  await standby.ottla('mirror', 'failover', 'dr', '--yes')
+  const saved = join(scratchDir(), 'only-primary.jsonl')
+  await using producer = primary.kafka.producer()
+  const acknowledged: string[] = []
+  const sell = async (): Promise<never> => {
+    for (;;) {
+      const key = `late ${acknowledged.length}`
+      await producer.send('sales', { key, value: '{"region":"EU"}' })
+      acknowledged.push(key)
+    }
+  }
+  const refusal = sell().catch(String)
+  await standby.ottla('mirror', 'reverse', 'dr', '--save', saved, '--yes')
+  expect(await refusal).toContain('read-only')
+  const text = readFileSync(saved, 'utf8')
+  expect(acknowledged).not.toEqual([])
+  expect(acknowledged.filter((key) => !text.includes(`"key":"${key}"`))).toEqual([])
 })
 
 it('the advised rebuild corrects a table that a sink reads, but repeats no events unasked', LONG, async () => {

@@ -65,7 +65,13 @@ export function addReverseCommand(command: Command): void {
           }
           const begin = () => beginReverse(oldSource, name, plan, { from, ...Object.fromEntries(connection) })
           const stopAndBegin = () => withApplicationsStopped(oldSource, applications, begin)
-          await beginAndSave(oldSource, name, plan, stopAndBegin, options.save)
+          if (options.save === undefined) {
+            checkUnchanged(name, plan.extra, await stopAndBegin())
+          } else {
+            // Running queries write until they are stopped, and so does the abort of a transaction.
+            const replan = () => planReverse(current, oldSource, name)
+            await beginAndSave(oldSource, options.save, () => stopAndBegin().then(replan))
+          }
           await new Mirrors(oldSource).resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
           printNote(`\`ottla mirror status ${name} -b OLD-SOURCE\` shows its progress.`)
@@ -84,37 +90,30 @@ function checkNoKeys(extra: DivergentRanges): void {
   )
 }
 
-async function beginAndSave(
-  oldSource: Kafka,
-  name: string,
-  plan: ReversePlan,
-  begin: () => Promise<DivergentRanges>,
-  path: string | undefined,
-): Promise<void> {
-  // An earlier file may be the only copy of earlier records.
-  await using file =
-    path === undefined
-      ? null
-      : await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
-          throw new CliError(`cannot create ${path} (${error.code}). Nothing was changed`, { exitCode: 2 })
-        })
+/** Without a file, only the records that the user has seen may be removed. */
+function checkUnchanged(name: string, planned: DivergentRanges, actual: DivergentRanges): void {
   // Holds and progress reports are not the user's records.
   const keyOf = (extra: DivergentRanges): string =>
     JSON.stringify(extra.filter(({ topic }) => applicationsAmong([topic]).length === 0))
-  try {
-    if (keyOf(await begin()) !== keyOf(plan.extra)) {
-      const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
-      throw new CliError(
-        `cannot reverse the mirror: the old source has received more records since the reversal was planned. ${next}`,
-      )
-    }
-  } catch (error) {
+  if (keyOf(actual) === keyOf(planned)) return
+  const next = `Its topics are read-only now, and nothing was removed. Run \`ottla mirror reverse ${name}\` again`
+  throw new CliError(
+    `cannot reverse the mirror: the old source has received more records since the reversal was planned. ${next}`,
+  )
+}
+
+/** `begin` makes the old source read-only, and resolves to the plan from then on. */
+async function beginAndSave(oldSource: Kafka, path: string, begin: () => Promise<ReversePlan>): Promise<void> {
+  // An earlier file may be the only copy of earlier records.
+  await using file = await open(path, 'wx', 0o600).catch((error: NodeJS.ErrnoException) => {
+    throw new CliError(`cannot create ${path} (${error.code}). Nothing was changed`, { exitCode: 2 })
+  })
+  const plan = await begin().catch(async (error: unknown) => {
     // The empty file would block the next attempt.
-    await file?.close()
-    if (path !== undefined) await rm(path)
+    await file.close()
+    await rm(path)
     throw error
-  }
-  if (file === null) return
+  })
   let count = 0
   // One call reads at most one range of each partition.
   for (const ranges of [...plan.aborted.map((range) => [range]), plan.extra]) {
