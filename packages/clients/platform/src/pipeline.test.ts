@@ -57,6 +57,24 @@ test('follows the tables that a capture describes, and reports the readers of on
   ])
 })
 
+test.each([
+  ['_sql-commands', {}, 'whether copy reads the result of a terminated query'],
+  ['_ottla_tables', { 'ottla.table.mode': 'true' }, 'which tables shop still captures'],
+])('says what it cannot check without READ on %s', async (topic, config, question) => {
+  await using cluster = await startKafka({ topics: ['orders', topic] })
+  await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+  await kafka.producer().send(topic, { key: 'other', value: null })
+  cluster.faults.fail('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic, times: Infinity })
+  const connectors = { shop: connector('source', config), copy: connector('sink', { topics: 'LARGE' }) }
+  const [source] = await describePipeline(kafka, 'shop', ['orders'], connectors)
+  expect(source!.problem).toBe(`cannot check ${question}. Grant READ on topic ${topic}`)
+  const direct = { shop: connector('source', {}), copy: connector('sink', { topics: 'orders' }) }
+  expect(await describePipeline(kafka, 'shop', ['orders'], direct)).toMatchObject([
+    { problem: null },
+    { problem: null },
+  ])
+})
+
 test('reports the readers of a SQL result as stopped while no query writes it', async () => {
   await using cluster = await startKafka({ topics: ['orders', 'other'], sql: true })
   await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })

@@ -1,6 +1,6 @@
 /** Follows a source's topics through queries and applications to the sinks, and reports each part's state and delay. */
 import { Pattern } from '@ottla/base/pattern'
-import { isSqlGroup, SQL_COMMANDS_TOPIC } from '@ottla/base/system-topics'
+import { isSqlGroup, SQL_COMMANDS_TOPIC, TABLES_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
 import type { ConnectResponses } from '@ottla/client/connect-rest'
 import * as v from 'valibot'
@@ -28,7 +28,7 @@ export interface PipelinePart {
   /** The topics of the pipeline that it reads. */
   readonly inputs: readonly string[]
   readonly outputs: readonly string[]
-  /** Why the part is stopped or waiting. null if it is running. */
+  /** Why the part is stopped or waiting, or what could not be checked. null if it is running. */
   readonly problem: string | null
   /**
    * The age of the oldest record that has not yet passed this part, by its committed offsets and those before it. null
@@ -47,12 +47,13 @@ export async function describePipeline(
   const applications = await findApplications(kafka)
   const problem = connectorProblem(connectors[source]!)
   const delayMs = problem === null ? 0 : null
-  const descriptors = [...((await readTableDescriptors(kafka)) ?? [])]
+  const described = await readTableDescriptors(kafka)
+  const descriptors = [...(described ?? [])]
   const tables = descriptors.flatMap(([topic, { connector }]) => (connector === source ? topic : []))
   const outputs = tables.length > 0 ? tables : topics
   const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
   const ended = await findEndedQueries(kafka, applications)
-  const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
+  const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended ?? [])
   for (const { id, manifest, inexact } of readers) {
     const isRunning = (await memberHosts(kafka, id)).length > 0
     parts.push({
@@ -79,14 +80,43 @@ export async function describePipeline(
   }
   const abandoned = topics.filter((topic) => tables.length > 0 && !descriptors.some(([name]) => name === topic))
   const staleReasons = new Map(abandoned.map((topic) => [topic, `${source} no longer captures topic ${topic}`]))
-  for (const { topic } of ended.map(({ sink }) => sink).filter(({ topic }) => !outputs.includes(topic))) {
+  for (const { topic } of (ended ?? []).map(({ sink }) => sink).filter(({ topic }) => !outputs.includes(topic))) {
     staleReasons.set(topic, `no query writes topic ${topic} any more`)
   }
   const checked = parts.map((part) => {
     const [reason] = part.inputs.flatMap((input) => staleReasons.get(input) ?? [])
     return reason === undefined ? part : { ...part, problem: part.problem ?? reason, delayMs: null }
   })
+  const isCapture = connectors[source]!.info.config['ottla.table.mode']?.trim().toLowerCase() === 'true'
+  const suspects =
+    ended === null ? readersOfUnknown([...reached, ...(described?.keys() ?? [])], applications, connectors) : []
+  const problems = [
+    problem,
+    described === null && isCapture && cannotCheck(`which tables ${source} still captures`, TABLES_TOPIC),
+    suspects.length > 0 &&
+      cannotCheck(`whether ${suspects.join(' or ')} reads the result of a terminated query`, SQL_COMMANDS_TOPIC),
+  ]
+  checked[0] = { ...checked[0]!, problem: problems.filter(Boolean).join('; ') || null }
   return checked.map((part, index) => ({ ...part, delayMs: totalDelay(checked, index) }))
+}
+
+const cannotCheck = (question: string, topic: string): string =>
+  `cannot check ${question}. Grant READ on topic ${topic}`
+
+/** The sinks and applications that may read a topic which is neither `known` nor written by an application. */
+function readersOfUnknown(
+  known: readonly string[],
+  { declared }: Applications,
+  connectors: ConnectResponses['expanded'],
+): string[] {
+  const written = new Set([...known, ...declared.flatMap(({ manifest }) => manifest.outputs)])
+  const isUnknown = (topic: string): boolean => !written.has(topic.trim())
+  // A sink with a pattern has no `topics`, and may read anything.
+  const sinks = Object.entries(connectors).filter(
+    ([, { status, info }]) => status.type === 'sink' && (info.config['topics'] ?? '').split(',').some(isUnknown),
+  )
+  const applications = declared.filter(({ manifest }) => manifest.inputs.some(({ topic }) => isUnknown(topic)))
+  return [...sinks.map(([name]) => name), ...applications.map(({ id }) => id)]
 }
 
 /** The topics and the applications downstream of `topics`. */
@@ -113,12 +143,13 @@ async function follow(
 
 /**
  * The last query of each result that nothing writes now. Ending a query deletes its manifest, so only the command topic
- * still links the result to its sources. Finds only what the user's ACLs reveal.
+ * still links the result to its sources. Resolves to null if the user may not read it.
  */
-async function findEndedQueries(kafka: Kafka, { declared, undeclared }: Applications): Promise<LoggedQuery[]> {
+async function findEndedQueries(kafka: Kafka, { declared, undeclared }: Applications): Promise<LoggedQuery[] | null> {
   const parse = (json: unknown) => v.parse(createdQuery, json).command.query
   const store = new TopicStore(kafka, { topic: SQL_COMMANDS_TOPIC, prefix: 'command ', parse })
-  const queries = (await unlessUnreadable(store.read()))?.values() ?? []
+  const queries = (await unlessUnreadable(store.read()))?.values()
+  if (queries === undefined) return null
   const lastByResult = new Map(Array.from(queries, (query) => [query.sink.topic, query]))
   return [...lastByResult.values()].filter(
     ({ applicationId, sink }) =>

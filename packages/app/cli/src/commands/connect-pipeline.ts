@@ -13,9 +13,8 @@ export function addPipelineCommand(parent: Command): void {
     .addHelpText(
       'after',
       `
-The delay is the age of the oldest captured record that has not passed a part. It follows the committed offsets, which a
-sink updates every offset.flush.interval.ms. The command exits with 10 if a part is stopped or waiting.
-Finding the readers of a terminated SQL query requires READ on the topic _sql-commands.
+The delay is the age of the oldest captured record that has not passed a part. It follows the committed offsets, which most
+sinks update every second. The command exits with 10 if a part is stopped or waiting, or if you may not check it.
 
 Example:
   ottla connect pipeline shop-changes`,
@@ -46,6 +45,6 @@ async function showPipeline(name: string, options: WorkerOptions & ClusterOption
   })
   const stopped = parts.filter(({ problem }) => problem !== null).map((part) => part.name)
   if (stopped.length > 0) {
-    throw new CliError(`the pipeline is held up at ${stopped.join(', ')}`, { exitCode: UNHEALTHY_EXIT_CODE })
+    throw new CliError(`the pipeline has a problem at ${stopped.join(', ')}`, { exitCode: UNHEALTHY_EXIT_CODE })
   }
 }
