@@ -52,8 +52,9 @@ export async function describePipeline(
   const tables = descriptors.flatMap(([topic, { connector }]) => (connector === source ? topic : []))
   const outputs = tables.length > 0 ? tables : topics
   const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
-  const ended = await findEndedQueries(kafka, applications)
-  const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended ?? [])
+  const logged = await findEndedQueries(kafka, applications)
+  const ended = logged ?? []
+  const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
   for (const { id, manifest, inexact } of readers) {
     const isRunning = (await memberHosts(kafka, id)).length > 0
     parts.push({
@@ -80,28 +81,35 @@ export async function describePipeline(
   }
   const abandoned = topics.filter((topic) => tables.length > 0 && !descriptors.some(([name]) => name === topic))
   const staleReasons = new Map(abandoned.map((topic) => [topic, `${source} no longer captures topic ${topic}`]))
-  for (const { topic } of (ended ?? []).map(({ sink }) => sink).filter(({ topic }) => !outputs.includes(topic))) {
+  for (const { topic } of ended.map(({ sink }) => sink).filter(({ topic }) => !outputs.includes(topic))) {
     staleReasons.set(topic, `no query writes topic ${topic} any more`)
   }
   const checked = parts.map((part) => {
     const [reason] = part.inputs.flatMap((input) => staleReasons.get(input) ?? [])
     return reason === undefined ? part : { ...part, problem: part.problem ?? reason, delayMs: null }
   })
-  const isCapture = connectors[source]!.info.config['ottla.table.mode']?.trim().toLowerCase() === 'true'
-  const suspects =
-    ended === null ? readersOfUnknown([...reached, ...(described?.keys() ?? [])], applications, connectors) : []
-  const problems = [
-    problem,
-    described === null && isCapture && cannotCheck(`which tables ${source} still captures`, TABLES_TOPIC),
-    suspects.length > 0 &&
-      cannotCheck(`whether ${suspects.join(' or ')} reads the result of a terminated query`, SQL_COMMANDS_TOPIC),
-  ]
-  checked[0] = { ...checked[0]!, problem: problems.filter(Boolean).join('; ') || null }
+  const known = [...reached, ...descriptors.map(([topic]) => topic)]
+  const suspects = logged === null ? readersOfUnknown(known, applications, connectors) : []
+  checked[0] = withUnchecked(checked[0]!, connectors[source]!, described !== null, suspects)
   return checked.map((part, index) => ({ ...part, delayMs: totalDelay(checked, index) }))
 }
 
-const cannotCheck = (question: string, topic: string): string =>
-  `cannot check ${question}. Grant READ on topic ${topic}`
+/** Adds to a source's problem what the user's ACLs hide, because the pipeline may have further stopped parts. */
+function withUnchecked(
+  source: PipelinePart,
+  { info }: Connector,
+  hasDescriptors: boolean,
+  suspects: readonly string[],
+): PipelinePart {
+  const problems = source.problem === null ? [] : [source.problem]
+  const add = (question: string, topic: string) =>
+    problems.push(`cannot check ${question}. Grant READ on topic ${topic}`)
+  const isCapture = info.config['ottla.table.mode']?.trim().toLowerCase() === 'true'
+  if (isCapture && !hasDescriptors) add(`which tables ${source.name} still captures`, TABLES_TOPIC)
+  const names = suspects.join(' or ')
+  if (names !== '') add(`whether ${names} reads the result of a terminated query`, SQL_COMMANDS_TOPIC)
+  return { ...source, problem: problems.join('; ') || null }
+}
 
 /** The sinks and applications that may read a topic which is neither `known` nor written by an application. */
 function readersOfUnknown(
