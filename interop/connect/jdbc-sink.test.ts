@@ -133,3 +133,31 @@ describe.each([
     )
   })
 })
+
+test('a copy waits while `pg_restore --clean` has dropped the key of its table', async () => {
+  const { sql } = postgres
+  const status = async (): Promise<string> => JSON.stringify(await worker.ask('GET', '/connectors/cleaned/status'))
+  await sql('CREATE TABLE cleaned (id int PRIMARY KEY, amount int)')
+  await produce('cleaned', [[1, { amount: 1 }]])
+  await create(worker, 'cleaned', {
+    'connector.class': 'JdbcSink',
+    'connection.url': `jdbc:postgresql://127.0.0.1:${postgres.port}/postgres`,
+    'connection.user': USER,
+    'connection.password': PASSWORD,
+    topics: 'cleaned',
+    'ottla.table.copy': 'true',
+    'insert.mode': 'upsert',
+    'pk.mode': 'record_key',
+    'pk.fields': 'id',
+    'retry.backoff.ms': '100',
+    ...PLAIN_JSON,
+  })
+  await waitForOffset('cleaned', 1)
+  await sql('ALTER TABLE cleaned DROP CONSTRAINT cleaned_pkey')
+  await produce('cleaned', [[2, { amount: 1 }]])
+  await expect.poll(status, { timeout: LIMIT_MS }).toContain('trace')
+  expect(await status()).toContain('waiting for table cleaned, which has lost its key')
+  await sql('ALTER TABLE cleaned ADD PRIMARY KEY (id)')
+  await waitForOffset('cleaned', 2)
+  expect(await sql('SELECT count(*) FROM cleaned')).toBe('2')
+})

@@ -7,8 +7,10 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { Binary, BSON, BSONRegExp, type Collection, Decimal128, Double, Long, ObjectId } from 'mongodb'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { until } from '../harness/process.ts'
+import { condaFolder } from '../harness/cache.ts'
+import { runCommand, until } from '../harness/process.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
+import { restoredCopy } from './checks/restored-copy.ts'
 import { startMongoDb, startShardedMongoDb } from './servers/mongodb.ts'
 import { LIMIT_MS, PLAIN_JSON, untilShown } from './stage.ts'
 import { type ConnectWorker, createConnector, SHORT_GROUP_SESSIONS, SHORT_SESSIONS, startWorker } from './workers.ts'
@@ -401,4 +403,22 @@ test('a copy that starts over deletes the documents that have vanished since its
   await items.insertOne({ _id: -1 })
   await fail('off')
   await expectCopy(items as never)
+})
+
+test.each([
+  ['new', []],
+  ['same', ['--preserveUUID']],
+])('a copy repairs a collection that was restored with the %s UUID', async (name, flags) => {
+  const worker = await startWorker('ottla', name, broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  const run = async (tool: string, ...options: string[]): Promise<void> => {
+    const args = [mongo.uri, `--archive=${join(dir, name)}.archive`, ...options]
+    expect(await runCommand(join(condaFolder('mongo-tools'), 'bin', tool), args)).toMatchObject({ code: 0 })
+  }
+  await restoredCopy({ kafka, worker }, name, {
+    args: [`${mongo.uri}/restored`, '-b', broker.bootstrap],
+    backUp: () =>
+      run('mongodump', '-d', 'restored', '-c', name).then(() => () => run('mongorestore', '--drop', ...flags)),
+    ids: async () => (await collection('restored', name).find<{ id: number }>({}).toArray()).map(({ id }) => id),
+  })
 })

@@ -8,6 +8,7 @@ import { Kafka } from '@ottla/client'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
+import { restoredCopy } from './checks/restored-copy.ts'
 import { startOpenSearch } from './servers/opensearch.ts'
 import { create, PLAIN_JSON, untilShown, whileStopped } from './stage.ts'
 import { startWorker } from './workers.ts'
@@ -166,4 +167,18 @@ test('an integer field that the sink has mapped refuses a fraction instead of in
   await expect
     .poll(async () => JSON.stringify(await worker.ask('GET', '/connectors/prices/status')), { timeout: LIMIT_MS / 2 })
     .toMatch(/FAILED.*\[long\]/)
+})
+
+test('a copy repairs its index after the disk was restored', async () => {
+  const worker = await startWorker('ottla', 'restored', broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  await put('/restored', { settings: { number_of_shards: 3 } })
+  await restoredCopy({ kafka, worker }, 'restored', {
+    args: [server.url, '-b', broker.bootstrap],
+    backUp: server.snapshotDisk,
+    ids: async () => {
+      const { hits } = (await (await fetch(`${server.url}/restored/_search`)).json()) as { hits: { hits: Hit[] } }
+      return hits.hits.map(({ _source }) => (_source as { id: number }).id)
+    },
+  })
 })

@@ -327,7 +327,10 @@ const INSTALLERS = {
   minio: (): void => conda('minio-server', '2025.01.20.14.49.07'),
   seaweedfs: (): void => conda('seaweedfs', '4.18'),
   opensearch: (): void => conda('opensearch', '3.5.0'),
-  mongodb: (): void => conda('mongodb', '8.0.23'),
+  mongodb: (): void => {
+    conda('mongodb', '8.0.23')
+    conda('mongo-tools', '100.13.0')
+  },
   mysql: (): void => conda('mysql-server', '8.4.2'),
   vault: (): void => conda('vault', '2.0.1'),
   actionlint: (): void => conda('actionlint', '1.7.12'),

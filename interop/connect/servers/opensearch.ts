@@ -12,6 +12,8 @@ const OTHER_USER = ['unshare', '--user', '--map-user=1000', '--map-group=1000'] 
 
 export interface OpenSearch {
   readonly url: string
+  /** Restarts the server to copy its files. Resolves to a function that restarts it from that copy. */
+  readonly snapshotDisk: () => Promise<() => Promise<void>>
   readonly stop: () => Promise<void>
 }
 
@@ -50,9 +52,9 @@ export async function startOpenSearch(overrides: Readonly<Record<string, string>
   const program = join(home, 'bin', 'opensearch')
   // It refuses to run as root.
   const [command, ...args] = process.getuid?.() === 0 ? [...OTHER_USER, program] : [program]
-  const child = startChild(command, args, env)
+  let child = startChild(command, args, env)
   const url = `http://127.0.0.1:${port}`
-  await outsideStart(
+  const untilServing = (): Promise<true> =>
     until(
       'OpenSearch serves',
       180_000,
@@ -64,10 +66,18 @@ export async function startOpenSearch(overrides: Readonly<Record<string, string>
         )
       },
       () => child.output(),
-    ),
-  )
+    )
+  await outsideStart(untilServing())
+  const copyWhileDown = async (from: string, to: string): Promise<void> => {
+    await stopChild(child)
+    rmSync(join(dir, to), { recursive: true, force: true })
+    cpSync(join(dir, from), join(dir, to), { recursive: true, preserveTimestamps: true })
+    child = startChild(command, args, env)
+    await untilServing()
+  }
   return {
     url,
+    snapshotDisk: () => copyWhileDown('data', 'snapshot').then(() => () => copyWhileDown('snapshot', 'data')),
     stop: async () => {
       await stopChild(child)
       rmSync(dir, { recursive: true, force: true })

@@ -173,13 +173,26 @@ export const PROGRESS_TABLE = 'ottla_copies'
 
 /** @internal Evidence that goes back in time together with the rows of a target. */
 export interface TargetProgress {
-  /** `instance` changes if a restore replaces the target. It is empty if unknown. `offsets` is by partition. */
-  readonly read: (topicId: string) => Promise<{ instance: string; offsets?: ReadonlyMap<number, number> }>
+  readonly read: (topicId: string) => Promise<TargetEvidence>
+  /** For a target that stores no offsets: a number that its writes raise, and that only a rollback lowers. */
+  readonly readSequence?: () => Promise<number>
   /**
    * Called within a write. Sets the stored offset to `to`, unless it is below `from`. Resolves to false if the user may
    * not store offsets.
    */
   readonly advance?: (log: LogIdentity, from: number, to: number) => Promise<boolean>
+}
+
+/** @internal */
+export interface TargetEvidence {
+  /** Ids that change if a restore replaces the target. Those that are unknown are absent. */
+  readonly instance: Readonly<Record<string, string>>
+  /** By partition. */
+  readonly offsets?: ReadonlyMap<number, number>
+  /** See `readSequence`. */
+  readonly sequence?: number
+  /** Why evidence is unavailable, and the remedy. */
+  readonly problem?: string
 }
 
 /** @internal A text that is stored with the target, where the sinks of every cluster see it, whatever their address. */

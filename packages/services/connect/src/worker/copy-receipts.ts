@@ -5,18 +5,18 @@
 import type { CommittedOffset } from '@ottla/client'
 import type { LogIdentity } from '@ottla/client/log-position'
 import * as v from 'valibot'
-import type { CopyTarget } from '../connector.ts'
+import { type CopyTarget, PROGRESS_TABLE, type TargetEvidence } from '../connector.ts'
 
 const metadataSchema = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ target: v.string(), instance: v.string(), offset: v.number() }),
+  v.object({ target: v.string(), instance: v.record(v.string(), v.string()), offset: v.number() }),
 )
 
 /** `instance` is empty, and `offset` is 0, if the target cannot tell. */
 interface Receipt {
   readonly target: string
-  readonly instance: string
+  readonly instance: TargetEvidence['instance']
   readonly offset: number
 }
 
@@ -27,6 +27,7 @@ interface PendingWrite {
   readonly endOffset: number
   /** Valid only if the write succeeds, because a transaction stores the progress together with the rows. */
   receipt: Receipt | null
+  target?: CopyTarget
 }
 
 export class CopyReceipts {
@@ -37,12 +38,22 @@ export class CopyReceipts {
   /** By partition: the receipts for this task's writes. */
   readonly #own = new Map<number, Receipt>()
   /** The target that was last found intact. */
-  #verified: { readonly target: CopyTarget; readonly instance: string } | null = null
+  #verified: { readonly target: CopyTarget; readonly evidence: TargetEvidence } | null = null
   #pending: PendingWrite | null = null
+  /** Whether the target has refused the offset of the last write. */
+  #isRefused = false
 
   constructor(topic: string, logOf: (partition: number) => LogIdentity) {
     this.#topic = topic
     this.#logOf = logOf
+  }
+
+  /** For the task's status. null if a restore would be noticed. */
+  get warning(): string | null {
+    if (this.#verified === null) return null
+    const { target, evidence } = this.#verified
+    const problem = evidence.problem ?? (this.#isRefused ? `it could not write to ${PROGRESS_TABLE}` : null)
+    return problem && `the sink would not notice a restore of ${target.name}, because ${problem}`
   }
 
   /** Offsets that a user, a resync or an earlier release has committed have no receipt. */
@@ -64,14 +75,18 @@ export class CopyReceipts {
   }
 
   async areConfirmed(target: CopyTarget, receipts: readonly PartitionReceipt[]): Promise<boolean> {
-    const { instance = '', offsets } = (await target.progress?.read(this.#logOf(0).topicId!)) ?? {}
+    const evidence = (await target.progress?.read(this.#logOf(0).topicId!)) ?? { instance: {} }
+    const { instance, offsets, sequence = 0 } = evidence
     const isIntact = receipts.every(([partition, receipt]) => {
-      const isReplaced = instance !== '' && receipt.instance !== '' && instance !== receipt.instance
-      const stored = target.storedOffset?.(this.#topic, this.#logOf(partition)) ?? offsets?.get(partition) ?? 0
+      const isReplaced = Object.entries(instance).some(([name, id]) => id !== (receipt.instance[name] ?? id))
+      const stored = target.storedOffset?.(this.#topic, this.#logOf(partition)) ?? offsets?.get(partition) ?? sequence
       return !isReplaced && stored >= receipt.offset
     })
-    if (isIntact) this.#verified = { target, instance }
-    return isIntact
+    if (!isIntact) return false
+    // A target that has become usable may accept the next offset.
+    if (this.#verified?.evidence.problem !== undefined) this.#isRefused = false
+    this.#verified = { target, evidence }
+    return true
   }
 
   /** `write` calls `advance` for each target, before it stores the records up to `endOffset`. */
@@ -83,7 +98,10 @@ export class CopyReceipts {
     } finally {
       this.#pending = null
     }
-    if (pending.receipt !== null) this.#own.set(partition, pending.receipt)
+    const { receipt, target } = pending
+    if (receipt === null) return
+    const sequence = (await target?.progress?.readSequence?.()) ?? 0
+    this.#own.set(partition, { ...receipt, offset: Math.max(receipt.offset, sequence) })
   }
 
   /** Receipts never go back, and the target does not advance past a gap, so a write cannot hide a loss. */
@@ -94,6 +112,8 @@ export class CopyReceipts {
     const next = Math.max(last.offset, pending.endOffset)
     const isStored = await target.progress?.advance?.(this.#logOf(pending.partition), last.offset, next)
     pending.receipt = isStored === true ? { ...last, offset: next } : last
+    pending.target = target
+    this.#isRefused = isStored === false
   }
 
   /** For the commit of a partition's offset. */
@@ -111,9 +131,8 @@ export class CopyReceipts {
 
   #receiptOf(partition: number, { name }: CopyTarget): Receipt {
     const last = this.#own.get(partition) ?? this.#committed.get(partition)
-    const instance = this.#verified?.target.name === name ? this.#verified.instance : ''
-    return last?.target === name
-      ? { ...last, instance: last.instance || instance }
-      : { target: name, instance, offset: 0 }
+    const receipt = last?.target === name ? last : { target: name, instance: {}, offset: 0 }
+    const instance = this.#verified?.target.name === name ? this.#verified.evidence.instance : {}
+    return Object.keys(instance).length === 0 ? receipt : { ...receipt, instance }
   }
 }

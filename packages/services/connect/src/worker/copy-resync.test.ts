@@ -200,6 +200,17 @@ test.each([
   await expectIds(expected)
 })
 
+test('a copy says so while it cannot use its progress table', async () => {
+  const { ask, exec, declare, createTopic, expectIds, expectStatus } = await setUp()
+  await exec('CREATE TABLE ottla_copies (table_name text)')
+  await createTopic([1])
+  await declare()
+  await expectIds([1])
+  await expectStatus(/RUNNING.*would not notice a restore of table rows.*ottla_copies has no column/)
+  await exec('DROP TABLE ottla_copies')
+  await expect.poll(async () => JSON.stringify(await ask('GET', '/connectors/copy/status')), WAIT).not.toMatch('trace')
+})
+
 test.each([
   ['its offsets', 'OffsetFetch', 'GROUP_AUTHORIZATION_FAILED'],
   ['its topic', 'Metadata', 'TOPIC_AUTHORIZATION_FAILED'],

@@ -76,7 +76,7 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     default: 'org.apache.kafka.connect.storage.SimpleHeaderConverter',
   }),
   'offset.flush.interval.ms': long(
-    'The interval between offset commits. Until a commit, the records that a sink has processed count as lag.',
+    'The interval between offset commits. Until a commit, the records that a sink has processed count as lag. Unless it is set, sinks that buffer nothing commit every second.',
     { default: 60_000, importance: 'LOW' },
   ),
   'task.shutdown.graceful.timeout.ms': long('How long to wait for tasks to stop gracefully.', {

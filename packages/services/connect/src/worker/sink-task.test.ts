@@ -9,6 +9,23 @@ import { RetriableError } from '../errors.ts'
 import { Plugins } from './plugins.ts'
 import { Worker } from './worker.ts'
 
+it('a sink that buffers nothing commits long before the default flush interval', async () => {
+  const sink = sinkConnector({ class: 'Direct', version: '1', config: {}, open: () => ({ write: () => {} }) })
+  await using broker = await startKafka({ topics: [{ name: 't', partitions: 1 }] })
+  await using kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
+  const worker = await Worker.start({
+    ...serviceContext(kafka),
+    props: {},
+    plugins: new Plugins([sink]),
+    address: 'a:1',
+  })
+  await using _closing = { [Symbol.asyncDispose]: () => worker.close() }
+  await kafka.producer().send('t', { value: null })
+  const config = { name: 'direct', 'connector.class': 'Direct', topics: 't' }
+  await worker.configs.write({ type: 'connector', connector: 'direct', config })
+  await expect.poll(() => kafka.admin().groups.committed('connect-direct'), WAIT).toMatchObject([{ offset: 1 }])
+}, 45_000)
+
 it('a sink continues after a failed commit, and a repeatedly rejected record yields one dead letter', async () => {
   let attempts = 0
   const sink = sinkConnector({

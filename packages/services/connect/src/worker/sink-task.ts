@@ -39,6 +39,7 @@ import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
 
 const INITIAL_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 10_000
+const PROMPT_COMMIT_INTERVAL_MS = 1000
 const RESYNC_CHECK_INTERVAL_MS = 3000
 
 /** null if a transformation dropped the record. A promise if a converter is asynchronous, or if a stage failed. */
@@ -134,7 +135,11 @@ class WorkerSinkTask {
     const ended = new AbortController()
     let failure: unknown = null
     const running = AbortSignal.any([signal, ended.signal])
-    const background = [this.#commitWhileIdle(running), this.#watch(resync, running)].map((job) =>
+    const background = [
+      this.#commitWhileIdle(running),
+      this.#commitPromptly(running),
+      this.#watch(resync, running),
+    ].map((job) =>
       job.catch((error: unknown) => {
         failure = error
         this.#consumer.stop()
@@ -363,7 +368,7 @@ class WorkerSinkTask {
     for (let retries = 0; ; retries++) {
       try {
         await call()
-        reportRetry(null)
+        this.#reportSinkRetry(this.#copy?.warning ?? null)
         return true
       } catch (error) {
         if (!(error instanceof RetriableError) || signal.aborted) throw await this.#redactSinkError(error)
@@ -459,12 +464,23 @@ class WorkerSinkTask {
     }
   }
 
+  /** Written records count as lag until their commit, which costs little unless the sink must flush. */
+  async #commitPromptly(signal: AbortSignal): Promise<void> {
+    if (this.#sink!.flush !== undefined || 'offset.flush.interval.ms' in this.#host.workerProps) return
+    while (!signal.aborted) {
+      await sleep(this.#host.clock, PROMPT_COMMIT_INTERVAL_MS, signal)
+      if (!signal.aborted) await this.#commit()
+    }
+  }
+
   /** A table that rarely changes would otherwise stay empty until its next record. */
   async #checkCopy(signal: AbortSignal): Promise<void> {
+    const { warning } = this.#copy!
     this.#copy!.expireCommittedOffsets()
     try {
       if (!signal.aborted) await this.#sink!.checkCopy?.(this.#config.topics[0]!)
       await this.#copy!.claimIfUnclaimed()
+      if (this.#copy!.warning !== warning) this.#reportSinkRetry(this.#copy!.warning)
     } catch (error) {
       // The next interval or batch repeats the check.
       if (!(error instanceof RetriableError) && !signal.aborted) throw await this.#redactSinkError(error)

@@ -71,6 +71,11 @@ export class TableCopy {
     this.#superseded = new SupersededRows(topicReader(this.#topic, context, (record) => this.#rowOf(record)))
   }
 
+  /** For the task's status. */
+  get warning(): string | null {
+    return this.#receipts.warning
+  }
+
   /** Omits superseded rows with outdated column types. Rejects with a KafkaError if the topic cannot be read. */
   async select(batch: readonly Delivery[]): Promise<Delivery[]> {
     // Even a commit without a write must pass the receipts on.

@@ -7,6 +7,7 @@ import { requireSuccess, type SearchClient } from './client.ts'
 import type { SearchConfig } from './config.ts'
 import { indexNameOf } from './document.ts'
 import { isMappedForOtherKind, mappingOf } from './mapping.ts'
+import { indexProgress } from './progress.ts'
 import { retainDocuments } from './retain-documents.ts'
 
 const FORBIDDEN = 403
@@ -24,9 +25,6 @@ const MappingsByIndex = v.record(
     }),
   }),
 )
-const SettingsByIndex = v.record(v.string(), v.object({ settings: v.record(v.string(), v.string()) }))
-/** A restore into a closed index keeps the first, and changes the second. */
-const INSTANCE_SETTINGS = ['index.uuid', 'index.history.uuid']
 
 export class Indexes {
   readonly #client: SearchClient
@@ -64,7 +62,7 @@ export class Indexes {
           )
         },
       },
-      progress: { read: async () => ({ instance: await this.#readInstance(topic) }) },
+      progress: indexProgress(this.#client, this.#pathOf(topic)),
       retainOnly: async (read) => {
         await this.#askShards(topic, '_refresh')
         await retainDocuments(this.#client, config, this.#pathOf(topic), read)
@@ -91,16 +89,6 @@ export class Indexes {
       if (response.status === NOT_FOUND || response.status === FORBIDDEN) return {}
       const indexes = requireSuccess(response, `read the mapping for ${topic}`).json(MappingsByIndex)
       return Object.values(indexes)[0]?.mappings._meta ?? {}
-    })
-  }
-
-  /** Empty if the user may not see the settings, or if an alias has several indexes, which come and go. */
-  #readInstance(topic: string): Promise<string> {
-    const path = `${this.#pathOf(topic)}/_settings/${INSTANCE_SETTINGS.join()}?flat_settings=true`
-    return this.#client.request('GET', path, null, (response) => {
-      if (response.status === NOT_FOUND || response.status === FORBIDDEN) return ''
-      const indexes = Object.values(requireSuccess(response, `read the settings for ${topic}`).json(SettingsByIndex))
-      return indexes.length === 1 ? INSTANCE_SETTINGS.map((name) => indexes[0]!.settings[name]).join() : ''
     })
   }
 

@@ -231,7 +231,8 @@ export class Postgres implements Database {
 
   async #run(query: pg.QueryConfig): Promise<pg.QueryResult<Record<string, unknown>>> {
     try {
-      const client = await this.#connect()
+      // Without a wait, statements keep the order of their calls, also beside those of `write`.
+      const client = this.#client ?? (await this.#connect())
       return await client.query<Record<string, unknown>>(query)
     } catch (error) {
       throw wrapError(error)
@@ -239,7 +240,6 @@ export class Postgres implements Database {
   }
 
   async #connect(): Promise<pg.Client> {
-    if (this.#client !== null) return this.#client
     const client = new pg.Client({
       connectionString: this.#url,
       connectionTimeoutMillis: CONNECT_TIMEOUT_MS,

@@ -1,5 +1,5 @@
 /** Reads rows by key, as hashes of their values. The database compares and hashes, so no value is converted or sent. */
-import { type Database, quoteIdentifier } from './database.ts'
+import { type Database, quoteIdentifier, type Statement } from './database.ts'
 import type { SinkRow } from './sink-row.ts'
 
 /** JSON with the statement parameter for each key column. It is stored. */
@@ -12,6 +12,8 @@ type KeyPart = readonly [column: string, type: string, text: string]
 
 /** Each key is one bit of a safe integer, because a collation can make several keys match one row. */
 const KEYS_PER_QUERY = 50
+/** SQLite nests at most 1,000 conditions. */
+const KEYS_PER_SCAN = 500
 
 const PARSERS: Readonly<Record<string, (text: string) => unknown>> = {
   bytes: (text) => Buffer.from(text, 'base64'),
@@ -31,34 +33,69 @@ export function keyOf(database: Database, { keys }: SinkRow): RowKey {
 
 export const columnsOfKey = (key: RowKey): string[] => partsOf(key).map(([column]) => column)
 
-/** Locks the rows, so that no restore can commit between two reads of one transaction. */
-export async function readHashes(
+/** Each call of the result locks the rows, so that no restore can commit between two reads of one transaction. */
+export function hashReader(
   database: Database,
   table: string,
   keys: readonly RowKey[],
   columns: readonly string[],
-): Promise<RowHashes> {
-  const hashes = new Map<RowKey, readonly string[]>()
-  const selected = columns.map((name, index) => `, ${database.hashOf(quoteIdentifier(name))} AS h${index}`).join('')
-  const read = async (part: readonly RowKey[]): Promise<void> => {
-    const values: unknown[] = []
-    const equal = ([column, type, text]: KeyPart): string =>
-      `${quoteIdentifier(column)} ${type === 'null' ? 'IS NULL' : `= $${values.push(PARSERS[type]?.(text) ?? text)}`}`
-    const matches = part.map((key) => partsOf(key).map(equal).join(' AND '))
-    const bits = matches.map((match, index) => `CASE WHEN ${match} THEN ${2 ** (KEYS_PER_QUERY - index)} ELSE 0 END`)
-    const from = `${database.table(table)} WHERE ${matches.join(' OR ')}${database.rowLock}`
-    for (const row of await database.query(`SELECT ${bits.join(' + ')} AS bits${selected} FROM ${from}`, values)) {
-      const found = columns.map((_, index) => String(row[`h${index}`] as string))
-      const matched = Number(row['bits'])
-      for (const [index, key] of part.entries()) {
-        if (Math.floor(matched / 2 ** (KEYS_PER_QUERY - index)) % 2 === 1) hashes.set(key, found)
+): () => Promise<RowHashes> {
+  const parts = chunksOf(keys, KEYS_PER_QUERY)
+  const statements = parts.map((part) => selectHashes(database, table, part, columns, true))
+  return async () => {
+    const hashes = new Map<RowKey, readonly string[]>()
+    const results = await Promise.all(statements.map((statement) => database.query(...statement)))
+    for (const [position, rows] of results.entries()) {
+      for (const row of rows) {
+        for (let bits = Number(row['bits']), index = 0; bits > 0; bits = Math.floor(bits / 2), index++) {
+          if (bits % 2 === 1) hashes.set(parts[position]![index]!, hashesOf(row, columns))
+        }
       }
     }
+    return hashes
   }
-  const parts = Map.groupBy(keys, (_, index) => Math.floor(index / KEYS_PER_QUERY))
-  await Promise.all(parts.values().map(read))
-  return hashes
 }
+
+/** Like `hashReader`, but much faster, because it does not tell which key has found a row. It joins a row's hashes. */
+export function rowSetReader(...[database, table, keys, columns]: Parameters<typeof hashReader>) {
+  const statements = chunksOf(keys, KEYS_PER_SCAN).map((part) => selectHashes(database, table, part, columns, false))
+  return async (): Promise<ReadonlySet<string>> => {
+    const results = await Promise.all(statements.map((statement) => database.query(...statement)))
+    return new Set(results.flat().map((row) => hashesOf(row, columns).join()))
+  }
+}
+
+function selectHashes(
+  database: Database,
+  table: string,
+  keys: readonly RowKey[],
+  columns: readonly string[],
+  hasBits: boolean,
+): Statement {
+  const values: unknown[] = []
+  const equal = ([column, type, text]: KeyPart): string =>
+    `${quoteIdentifier(column)} ${type === 'null' ? 'IS NULL' : `= $${values.push(PARSERS[type]?.(text) ?? text)}`}`
+  const parts = keys.map(partsOf)
+  const matches = parts.map((key) => key.map(equal).join(' AND '))
+  const [[first]] = parts as [[KeyPart]]
+  // A database plans each alternative of an OR separately, but a list at once.
+  const condition = parts.every((key) => key.length === 1 && key[0]![0] === first[0] && key[0]![1] !== 'null')
+    ? `${quoteIdentifier(first[0])} IN (${values.map((_, index) => `$${index + 1}`).join()})`
+    : matches.join(' OR ')
+  const selected = columns.map((name, index) => `${database.hashOf(quoteIdentifier(name))} AS h${index}`)
+  if (hasBits) {
+    selected.push(
+      `${matches.map((match, bit) => `CASE WHEN ${match} THEN ${2 ** bit} ELSE 0 END`).join(' + ')} AS bits`,
+    )
+  }
+  return [`SELECT ${selected.join()} FROM ${database.table(table)} WHERE ${condition}${database.rowLock}`, values]
+}
+
+const chunksOf = (keys: readonly RowKey[], size: number): RowKey[][] =>
+  Array.from({ length: Math.ceil(keys.length / size) }, (_, index) => keys.slice(index * size, (index + 1) * size))
+
+const hashesOf = (row: Readonly<Record<string, unknown>>, columns: readonly string[]): string[] =>
+  columns.map((_, index) => String(row[`h${index}`] as string))
 
 const partsOf = (key: RowKey): KeyPart[] => JSON.parse(key) as KeyPart[]
 

@@ -3,14 +3,14 @@ import type { CopyTarget, SinkContext, SinkRecord, SinkTask } from '../../connec
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
 import type { Retries } from '../reconnect.ts'
-import { type ConnectionConfig, type Database, openDatabase, retriesFor } from './database.ts'
+import { type ConnectionConfig, type Database, type DeclaredColumn, openDatabase, retriesFor } from './database.ts'
 import { isReplayedRow } from './offset-keys.ts'
 import { retainRows } from './retain-rows.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import { asRetriable, TableMarks } from './table-marks.ts'
-import { inspectExistingTable, inspectTable } from './table-state.ts'
-import { SampleUnchanged } from './table-witness.ts'
+import { inspectExistingTable, inspectTable, lacksKey, underRestore } from './table-state.ts'
+import { Inconclusive } from './table-witness.ts'
 import { foldName, type TableRules, Tables } from './tables.ts'
 import { inSavepoint, inTransaction } from './transactions.ts'
 import { checkCopyKey } from './unique-keys.ts'
@@ -40,17 +40,17 @@ interface TransactionHooks {
   readonly check: () => Promise<void>
   /** null unless the sink copies a table. */
   readonly marks: TableMarks | null
+  readonly columns: readonly DeclaredColumn[]
 }
 
 export async function openSink(
   plan: SinkPlan,
-  context: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry' | 'logger'>,
+  context: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
-  const { reject, signal, reportRetry, checkTarget, logger } = context
+  const { reject, signal, reportRetry, checkTarget } = context
   const database = await openDatabase(plan.connection, 'write')
   const marks = new Map<string, TableMarks>()
-  const marksOf = (table: string): TableMarks =>
-    marks.getOrInsertComputed(table, () => new TableMarks(database, table, logger))
+  const marksOf = (table: string): TableMarks => marks.getOrInsertComputed(table, () => new TableMarks(database, table))
   const checkTable = async (table: string, topic: string, isWriting: boolean): Promise<void> => {
     const inspect = isWriting ? inspectExistingTable : inspectTable
     const target = copyTargetOf(database, plan, table, marksOf(table), isWriting)
@@ -70,7 +70,8 @@ export async function openSink(
       const marks = checkTarget === undefined ? null : marksOf(row.table)
       await marks?.prepare()
       const check = (): Promise<void> => checkTable(row.table, record.topic, true)
-      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check, marks })
+      const columns = tables.columnsOf(row.table)
+      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check, marks, columns })
     }
     const beforeCreate = (table: string): Promise<void> => checkTable(table, entries[0]!.record.topic, false)
     const tables = new Tables(database, { ...plan, isCopy: checkTarget !== undefined }, { flush, beforeCreate })
@@ -162,15 +163,15 @@ async function writeInTransaction(
   database: Database,
   plan: SinkPlan,
   entries: readonly Entry[],
-  { reject, check, marks }: TransactionHooks,
+  { reject, check, marks, columns }: TransactionHooks,
 ): Promise<void> {
   // An upsert would silently replace the row of another record with the same offset.
   const checksReplays = plan.hasOffsetKeys && plan.mode !== 'update'
   const mode = checksReplays ? 'insert' : plan.mode
-  const write = (part: readonly Entry[], maySample = false): Promise<void> => {
+  const write = (part: readonly Entry[], knownColumns: typeof columns | null = null): Promise<void> => {
     const rows = part.map(({ row }) => row)
-    const run = (): Promise<void> => database.write(buildStatements(database, mode, rows))
-    return marks === null ? run() : marks.write({ rows, run, maySample })
+    const run = async (): Promise<void> => await database.write(buildStatements(database, mode, rows))
+    return marks === null ? run() : marks.write({ rows, run, knownColumns })
   }
   // If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored.
   const bisect = async (part: readonly Entry[]): Promise<void> => {
@@ -201,11 +202,12 @@ async function writeInTransaction(
     })
   }
   try {
-    await checked(() => write(entries, true)).catch((error: unknown) => {
-      if (!(error instanceof SampleUnchanged)) throw error
+    await checked(() => write(entries, columns)).catch((error: unknown) => {
+      if (!(error instanceof Inconclusive)) throw error
       return checked(() => write(entries))
     })
   } catch (error) {
+    if (marks !== null && lacksKey(error)) throw underRestore(entries[0]!.row.table, 'lost its key', error)
     if (database.failure(error) !== 'record') throw error
     await checked(async () => {
       // A copy advances even if all its records are rejected.

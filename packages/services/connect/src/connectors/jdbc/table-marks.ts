@@ -3,9 +3,8 @@
  * dropped with the table. Its progress and the table's witness change with every transaction, and are therefore rows in
  * a table beside it.
  */
-import type { Logger } from '@ottla/base'
 import type { LogIdentity } from '@ottla/client/log-position'
-import { PROGRESS_TABLE, type TargetClaim, type TargetProgress } from '../../connector.ts'
+import { PROGRESS_TABLE, type TargetClaim, type TargetEvidence, type TargetProgress } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import type { Database, Statement } from './database.ts'
 import { inspectExistingTable } from './table-state.ts'
@@ -26,7 +25,6 @@ const MYSQL_TABLE = 'information_schema.tables t WHERE t.table_schema = coalesce
 /** A table can be restored without the progress beside it. The witness reveals that, and voids all progress. */
 export class TableMarks {
   readonly #database: Database
-  readonly #logger: Logger
   readonly #table: string
   readonly #name: readonly [table: string, schema: string | null]
   readonly #progressTable: string
@@ -35,12 +33,11 @@ export class TableMarks {
   readonly #witness: TableWitness
   /** Stores the progress of the current write. */
   #advance: Statement | null = null
-  /** null until `prepare`, and after a failed statement. */
-  #canStoreProgress: boolean | null = null
+  /** Why the progress cannot be stored, or null. undefined until `prepare`, and after a failed statement. */
+  #refusal: Error | null | undefined
 
-  constructor(database: Database, table: string, logger: Logger) {
+  constructor(database: Database, table: string) {
     this.#database = database
-    this.#logger = logger
     this.#table = table
     this.#isSqlite = database.hasDynamicTypes === true
     this.#isMySql = database.ignoresCase && !this.#isSqlite
@@ -67,8 +64,13 @@ export class TableMarks {
   progress(isWriting: boolean): TargetProgress {
     return {
       read: async (topicId) => {
+        // The table may have been half restored, or an administrator may have created it since.
+        if (!isWriting && this.#refusal) this.#refusal = undefined
         if (!isWriting && (await this.prepare())) await inTransaction(this.#database, () => this.#verify())
-        return { instance: await this.#readInstance(), offsets: await this.#readOffsets(topicId) }
+        const instance = await this.#readInstance()
+        if (await this.prepare()) return { instance, offsets: await this.#readOffsets(topicId) }
+        const remedy = "Let the sink's user create and write it, and drop it if it has other columns"
+        return { instance, problem: `it cannot use table ${PROGRESS_TABLE} (${this.#refusal!.message}). ${remedy}` }
       },
       advance: async (log, from, to) => {
         this.#advance = this.#advanceStatement(log, from, to)
@@ -79,27 +81,22 @@ export class TableMarks {
 
   /** Requires a transaction that has inspected the table. Writes to one table take turns, because of its witness. */
   async write(write: WitnessedWrite): Promise<void> {
-    if (this.#canStoreProgress === false) return await write.run()
+    if (this.#refusal) return await write.run()
     await this.#store([...(await this.#renewWitness(write)), ...(this.#advance === null ? [] : [this.#advance])])
   }
 
   /** Call before a transaction, which neither a refused statement nor MySQL's DDL would leave intact. */
   async prepare(): Promise<boolean> {
-    if (this.#canStoreProgress !== null) return this.#canStoreProgress
+    if (this.#refusal !== undefined) return this.#refusal === null
     const table = this.#progressTable
     const probe = `INSERT INTO ${table} (${PROGRESS_KEY.join()}, next_offset, witness) VALUES ($1, '', 0, 0, NULL) ${this.#onConflict}`
     const witness = `witness ${this.#database.typeOf({ type: 'string' }, false)!}`
     const create = `CREATE TABLE ${table} (${PROGRESS_COLUMNS}, ${witness}, PRIMARY KEY (${PROGRESS_KEY.join()}))`
     const name = [this.#name[0]]
     // Another task may create the table at the same moment, so only the probe decides.
-    const refusal = (await this.#attempt(probe, name)) && (await this.#attempt(create, []))
-    const problem = await this.#attempt(probe, name)
-    this.#canStoreProgress = problem === null
-    if (problem !== null) {
-      const message = `cannot use table ${PROGRESS_TABLE}, so the sink may not notice a restored target`
-      this.#logger.log('warn', message, { target: this.#table, error: (refusal ?? problem).message })
-    }
-    return this.#canStoreProgress
+    if ((await this.#attempt(probe, name)) !== null) await this.#attempt(create, [])
+    this.#refusal = await this.#attempt(probe, name)
+    return this.#refusal === null
   }
 
   /** Locks the table before the witness, as a write does. */
@@ -110,14 +107,13 @@ export class TableMarks {
 
   /** The new witness describes the table as it is, so one restore causes only one resync. */
   async #renewWitness(write: WitnessedWrite | null): Promise<Statement[]> {
-    const [database, table, [name]] = [this.#database, this.#progressTable, this.#name]
-    const [[row], columns] = await Promise.all([
-      this.#query(`SELECT witness FROM ${table} WHERE ${WITNESS_ROW}${database.rowLock}`, [name]),
-      database.columns(this.#table),
+    const [table, [name]] = [this.#progressTable, this.#name]
+    const [row] = await this.#query(`SELECT witness FROM ${table} WHERE ${WITNESS_ROW}${this.#database.rowLock}`, [
+      name,
     ])
     if (row === undefined) this.#fail(new Error('its rows were deleted'))
     const stored = row['witness'] as string | null
-    const { isIntact, text } = await this.#witness.renew(stored, columns, write)
+    const { isIntact, text } = await this.#witness.renew(stored, write)
     const statements: Statement[] = []
     if (!isIntact) statements.push([`UPDATE ${table} SET next_offset = 0 WHERE table_name = $1`, [name]])
     if (text !== stored) statements.push([`UPDATE ${table} SET witness = $2 WHERE ${WITNESS_ROW}`, [name, text]])
@@ -129,15 +125,14 @@ export class TableMarks {
   }
 
   /** Only replacing a table changes its OID. Reading it needs no privilege. */
-  async #readInstance(): Promise<string> {
-    if (this.#isMySql || this.#isSqlite) return ''
+  async #readInstance(): Promise<TargetEvidence['instance']> {
+    if (this.#isMySql || this.#isSqlite) return {}
     const sql = 'SELECT to_regclass($1)::oid::text AS id'
     const [row] = await this.#database.query(sql, [this.#database.table(this.#table)])
-    return (row!['id'] as string | null) ?? ''
+    return row!['id'] === null ? {} : { oid: row!['id'] as string }
   }
 
   async #readOffsets(topicId: string): Promise<Map<number, number>> {
-    if (!(await this.prepare())) return new Map()
     const rows = await this.#query(
       `SELECT topic_partition, next_offset FROM ${this.#progressTable} WHERE table_name = $1 AND topic_id = $2`,
       [this.#name[0], topicId],
@@ -165,8 +160,10 @@ export class TableMarks {
 
   /** A restore may have removed the table, so `prepare` must look again before the retry. */
   #fail(error: Error): never {
-    this.#canStoreProgress = null
-    throw new RetriableError(`cannot use table ${PROGRESS_TABLE}: ${error.message}`, { cause: error })
+    this.#refusal = undefined
+    throw new RetriableError(`waiting for table ${PROGRESS_TABLE}, which may be under restore: ${error.message}`, {
+      cause: error,
+    })
   }
 
   /** Resolves to the error if the database refuses the statement. */

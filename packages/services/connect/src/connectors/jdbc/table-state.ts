@@ -4,6 +4,13 @@ import type { Database } from './database.ts'
 
 const UNKNOWN_TABLE_CODES: ReadonlySet<unknown> = new Set(['42P01', 'ER_NO_SUCH_TABLE'])
 
+/** PostgreSQL refuses an upsert without a matching key, which `pg_restore --clean` drops first, and adds last. */
+export const lacksKey = (error: unknown): boolean => (error as { code?: unknown }).code === '42P10'
+
+export function underRestore(table: string, change: string, cause: unknown): RetriableError {
+  return new RetriableError(`waiting for table ${table}, which has ${change}, as during a restore`, { cause })
+}
+
 export async function inspectTable(database: Database, table: string): Promise<TargetState> {
   return (await database.columns(table)).length === 0 ? 'missing' : await inspectExistingTable(database, table)
 }
@@ -18,7 +25,7 @@ export async function inspectExistingTable(database: Database, table: string): P
         database.hasDynamicTypes === true
           ? (await database.columns(table)).length === 0
           : UNKNOWN_TABLE_CODES.has(error.code)
-      throw isGone ? new RetriableError(error.message, { cause: error }) : error
+      throw isGone ? underRestore(table, 'vanished', error) : error
     })
   return rows.length === 0 ? 'empty' : 'populated'
 }

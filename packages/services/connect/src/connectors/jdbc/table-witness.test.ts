@@ -92,6 +92,9 @@ test.each<[string, Change[][]]>([
   ['a delete', [[[3, null]]]],
   ['an update and many that change nothing', [[[3, 1]], range(10, 100), ...range(10, 40).map((change) => [change])]],
   ['the only real update of a large write', [[[3, 1], ...range(10, 100)]]],
+  ['the only real update of a replay', [range(0, 100), [[3, 1], ...range(10, 100)]]],
+  ['the only real delete of a replay', [range(0, 100), [[3, null], ...range(10, 100)]]],
+  ['the only real insert of a replay', [range(0, 100), [[100, 0], ...range(10, 100)]]],
   ['a delete and a row that came and went', [[[3, null]], [[100, 0]], [[100, null]]]],
   [
     'an update beside a rejected record',

@@ -7,7 +7,7 @@
 import * as v from 'valibot'
 import { digestOf } from '../../fingerprint.ts'
 import type { Database, DeclaredColumn } from './database.ts'
-import { columnsOfKey, keyOf, type RowHashes, type RowKey, readHashes } from './row-hashes.ts'
+import { columnsOfKey, hashReader, keyOf, type RowHashes, type RowKey, rowSetReader } from './row-hashes.ts'
 import type { SinkRow } from './sink-row.ts'
 import { inSavepoint } from './transactions.ts'
 
@@ -39,12 +39,15 @@ const EMPTY: Witness = { recent: [], older: [], retiredCount: 0, deletedAtMs: {}
 export interface WitnessedWrite {
   readonly rows: readonly SinkRow[]
   readonly run: () => Promise<void>
-  /** If true, the write may be rejected with a SampleUnchanged. */
-  readonly maySample: boolean
+  /**
+   * The columns as they were just before the transaction. With them, the witness takes shortcuts, and may reject the
+   * write with an Inconclusive.
+   */
+  readonly knownColumns: readonly DeclaredColumn[] | null
 }
 
-/** The write's last rows were already in the table. Roll it back, and repeat it to compare all rows. */
-export class SampleUnchanged extends Error {}
+/** The write's last rows change nothing, or the table has changed. Roll it back, and repeat it without shortcuts. */
+export class Inconclusive extends Error {}
 
 export class TableWitness {
   readonly #database: Database
@@ -61,25 +64,27 @@ export class TableWitness {
    * Verifies the stored witness, runs `write`, and resolves to the next witness. Requires a transaction that excludes
    * other copies, and changes of the columns.
    */
-  async renew(
-    stored: string | null,
-    declared: readonly DeclaredColumn[],
-    write: WitnessedWrite | null,
-  ): Promise<{ isIntact: boolean; text: string }> {
+  async renew(stored: string | null, write: WitnessedWrite | null): Promise<{ isIntact: boolean; text: string }> {
+    const [database, table] = [this.#database, this.#table]
+    const isTentative = write?.knownColumns != null
+    const declared = write?.knownColumns ?? (await database.columns(table))
     const types = new Map(declared.map(({ name, fullType }) => [name, fullType]))
     const parsed = stored === null ? EMPTY : v.parse(v.fallback(storedSchema, { ...EMPTY, presence: '?' }), stored)
-    const old = (await this.#hasValidKeys(parsed, types)) ? parsed : { ...parsed, recent: [], older: [] }
+    const hasSameTypes = parsed.columns.every(({ name, type }) => types.get(name) === type)
+    if (isTentative && !hasSameTypes) throw new Inconclusive()
+    const old =
+      hasSameTypes || (await this.#hasValidKeys(parsed, types)) ? parsed : { ...parsed, recent: [], older: [] }
     const rows = write?.rows.filter(({ keys }) => keys.length > 0) ?? []
-    const sample = this.#lastKeys(rows, write?.maySample === true && !this.#comparesAll ? RECENT_KEYS : Infinity)
+    const isSampled = isTentative && !this.#comparesAll && rows.length > RECENT_KEYS
+    const { sample, others } = this.#splitKeys(rows, isSampled)
     const oldColumns = old.columns.map(({ name }) => name)
     const written = rows.findLast(({ nonKeyCells }) => nonKeyCells !== null)?.nonKeyCells!.map(({ column }) => column)
     const keys = [...new Set([...keysOf(old), ...sample])]
     const kept = [...new Set([...keys.flatMap(columnsOfKey), ...(written ?? oldColumns)])]
     const columns = [...new Set([...kept, ...oldColumns])].filter((name) => types.has(name))
-    const read = (): Promise<RowHashes> => readHashes(this.#database, this.#table, keys, columns)
     const describe = (of: WitnessKeys, hashes: RowHashes, names: readonly string[]): Witness => {
       const found = keysOf(of).map((key) => hashes.get(key))
-      const digest = (index: number): string => digestOf(found.map((row) => row?.[index] ?? null))
+      const digest = (index: number): string => digestOf([JSON.stringify(found.map((row) => row?.[index]))])
       return {
         ...of,
         presence: found.map((row) => (row === undefined ? 0 : 1)).join(''),
@@ -89,39 +94,61 @@ export class TableWitness {
       }
     }
 
-    const before = await read()
-    await write?.run()
-    const after = write === null ? before : await this.#afterDeferredTriggers(read)
-    const changed = keys.filter((key) => before.get(key)?.join() !== after.get(key)?.join())
-    if (write?.maySample === true && rows.length > RECENT_KEYS) {
-      const wasSampled = !this.#comparesAll
-      this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
-      if (wasSampled && changed.length === 0) throw new SampleUnchanged()
-    }
+    const { before, after, changed } = await this.#compare(keys, others, columns, write)
+    if (rows.length > RECENT_KEYS) this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
+    const isIntact = isConfirmed(old, describe(old, before, oldColumns))
+    if ((isSampled && changed.length === 0) || (isTentative && !isIntact)) throw new Inconclusive()
     const next = describe(withoutExpiredKeys(withKeys(old, changed.slice(-RECENT_KEYS)), after), after, kept)
-    return { isIntact: isConfirmed(old, describe(old, before, oldColumns)), text: JSON.stringify(next) }
+    return { isIntact, text: JSON.stringify(next) }
   }
 
-  /** In the order of their last rows. */
-  #lastKeys(rows: readonly SinkRow[], count: number): RowKey[] {
-    const keys = new Set<RowKey>()
-    for (let at = rows.length - 1; at >= 0 && keys.size < count; at--) keys.add(keyOf(this.#database, rows[at]!))
-    return [...keys].reverse()
+  /** In the order of their last rows. The sample has the last keys, and deleted ones, which `others` cannot reveal. */
+  #splitKeys(rows: readonly SinkRow[], isSampled: boolean): { sample: RowKey[]; others: RowKey[] } {
+    const [sample, others] = [new Set<RowKey>(), new Set<RowKey>()]
+    for (let at = rows.length - 1; at >= 0 && !(isSampled && sample.size === RECENT_KEYS); at--) {
+      const key = keyOf(this.#database, rows[at]!)
+      if (sample.size < RECENT_KEYS || rows[at]!.nonKeyCells === null) sample.add(key)
+      else if (!sample.has(key)) others.add(key)
+    }
+    return { sample: [...sample].reverse(), others: [...others].reverse() }
+  }
+
+  /** Reads `keys` before and after the write. `others` are identified only if one of their rows has changed. */
+  async #compare(keys: RowKey[], others: RowKey[], columns: readonly string[], write: WitnessedWrite | null) {
+    const [database, table] = [this.#database, this.#table]
+    const readers = [
+      hashReader(database, table, keys, columns),
+      rowSetReader(database, table, others, columns),
+    ] as const
+    const read = () => Promise.all([readers[0](), readers[1]()])
+    const [[before, oldRows], [after, newRows]] = await readAround(database, read, write)
+    const changed = keys.filter((key) => before.get(key)?.join() !== after.get(key)?.join())
+    if (changed.length >= RECENT_KEYS || newRows.isSubsetOf(oldRows)) return { before, after, changed }
+    const found = await hashReader(database, table, others, columns)()
+    const more = others.filter((key) => found.has(key) && !oldRows.has(found.get(key)!.join()))
+    return { before, after: new Map([...after, ...found]), changed: [...new Set([...more, ...changed])] }
   }
 
   /** An older or recreated table may lack a key column, or have a type that refuses a key. */
   async #hasValidKeys(witness: Witness, types: ReadonlyMap<string, string>): Promise<boolean> {
-    if (witness.columns.every(({ name, type }) => types.get(name) === type)) return true
     const keys = keysOf(witness)
     if (!keys.flatMap(columnsOfKey).every((name) => types.has(name))) return false
-    return (await inSavepoint(this.#database, () => readHashes(this.#database, this.#table, keys, []))) === null
+    return (await inSavepoint(this.#database, hashReader(this.#database, this.#table, keys, []))) === null
   }
+}
 
-  /** Only PostgreSQL can defer a trigger until the commit. Its driver sends both statements at once. */
-  async #afterDeferredTriggers(read: () => Promise<RowHashes>): Promise<RowHashes> {
-    if (this.#database.ignoresCase) return await read()
-    return (await Promise.all([this.#database.query('SET CONSTRAINTS ALL IMMEDIATE'), read()]))[1]
-  }
+/** PostgreSQL gets all statements in one round trip, and skips those behind an error. Only it can defer triggers. */
+async function readAround<T>(
+  database: Database,
+  read: () => Promise<T>,
+  write: WitnessedWrite | null,
+): Promise<[T, T]> {
+  if (write === null) return await read().then((found) => [found, found])
+  if (database.ignoresCase) return [await read(), await write.run().then(read)]
+  const steps = [read(), write.run(), database.query('SET CONSTRAINTS ALL IMMEDIATE'), read()] as const
+  const failed = (await Promise.allSettled(steps)).find((result) => result.status === 'rejected')
+  if (failed !== undefined) throw failed.reason as Error
+  return [await steps[0], await steps[3]]
 }
 
 const keysOf = ({ recent, older }: WitnessKeys): RowKey[] => [...recent, ...older].filter((key) => key !== null)

@@ -78,6 +78,11 @@ export class Tables {
     return this.#rules.isReplica ? await this.#prepareReplica(adapted) : adapted
   }
 
+  /** The columns for which a table's rows were prepared. */
+  columnsOf(table: string): DeclaredColumn[] {
+    return [...this.#columns.get(table)!.values()]
+  }
+
   /** The error for a prepared row with a value that its column would round, or null. */
   findRounding(row: SinkRow): DataError | null {
     if (this.#rules.mayRound) return null

@@ -28,9 +28,12 @@ export function collectionMarks(database: Db, name: string): Pick<CopyTarget, 'c
     progress: {
       read: async (topicId) => {
         const listed = await ifAuthorized(database.listCollections({ name }, { nameOnly: false }).next())
-        const found = await ifAuthorized(marks.findOne({ _id: { collection: name, topicId } }))
-        const offsets = Object.entries(found?.offsets ?? {}).map(([key, offset]) => [Number(key), offset] as const)
-        return { instance: listed?.info?.uuid?.toString('hex') ?? '', offsets: new Map(offsets) }
+        const uuid = listed?.info?.uuid?.toString('hex')
+        const instance = { ...(uuid !== undefined && { uuid }), ...(await readFileName(database, name)) }
+        const found = await ifAuthorized(marks.find({ _id: { collection: name, topicId } }).toArray())
+        if (found === null) return { instance, problem: 'its user lacks the role readWrite on the database' }
+        const offsets = Object.entries(found[0]?.offsets ?? {}).map(([key, offset]) => [Number(key), offset] as const)
+        return { instance, offsets: new Map(offsets) }
       },
       advance: async ({ topicId, partition }, from, to) => {
         const field = `offsets.${partition}`
@@ -39,6 +42,23 @@ export function collectionMarks(database: Db, name: string): Pick<CopyTarget, 'c
       },
     },
   }
+}
+
+/**
+ * `mongorestore --drop --preserveUUID` recreates a collection in another file. Each server names its own files, so the
+ * result is by host. It is empty for several shards, and for services that hide their storage.
+ */
+async function readFileName(database: Db, name: string): Promise<Record<string, string>> {
+  const stages = [{ $collStats: { storageStats: {} } }, { $project: { host: 1, uri: '$storageStats.wiredTiger.uri' } }]
+  const [found, ...others] = await database
+    .collection(name)
+    .aggregate<{ host: string; uri?: string }>(stages, { readPreference: 'primary', readConcern: 'local' })
+    .toArray()
+    .catch((error: unknown) => {
+      if (typeof (error as { code?: unknown }).code === 'number') return []
+      throw connectorErrorOf(error)
+    })
+  return found?.uri === undefined || others.length > 0 ? {} : { [found.host]: found.uri }
 }
 
 /** The user may be allowed to use nothing but the copy's own collection. */
