@@ -286,6 +286,16 @@ export const stages: readonly Stage[] = [
     covers: [...PIPELINE, 'packages/clients/sql/src/plan/', 'interop/pipelines/'],
   }),
   interop('pipelines/recovery', 300, { covers: PIPELINE }),
+  interop('pipelines/failover', 120, {
+    covers: [
+      'interop/pipelines/failover.ts',
+      'packages/app/cli/src/mirror/',
+      'packages/clients/sql/src/catalog/stored-query.ts',
+      'packages/clients/streams/src/manifest/',
+      'packages/cluster/mirror/src/sync/',
+      ...under('services/connect/src/worker', 'copy-claim.ts', 'copy-decision.ts', 'copy-resync.ts'),
+    ],
+  }),
   interop('pipelines/results', 70, { covers: ['packages/services/connect/src/discover/'] }),
   interop('pipelines/transactions', 200, { covers: [...PIPELINE, ...under('clients/sql/src', 'plan/', 'run/')] }),
   interop('pipelines/pagila', 60, { covers: CAPTURE, isNightly: true }),

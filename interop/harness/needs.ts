@@ -119,6 +119,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'pipelines/capture': ['postgresql', 'mariadb', 'mysql'],
   'pipelines/generated': ['postgresql', 'mariadb'],
   'pipelines/recovery': ['postgresql', 'mariadb'],
+  'pipelines/failover': ['postgresql'],
   'pipelines/results': ['postgresql', 'mariadb'],
   'pipelines/transactions': ['postgresql', 'mariadb'],
   'pipelines/pagila': ['postgresql'],

@@ -1,11 +1,12 @@
 // The clusters on which pipelines run.
+import { randomBytes } from 'node:crypto'
 import { appendFileSync, mkdtempSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, readClientProperties } from '@ottla/client'
 import { freePort } from '../../tools/free-port.mjs'
 import { rootDir } from '../harness/cache.ts'
-import { type Child, killChild, until } from '../harness/process.ts'
+import { type Child, killChild, stopChild, until } from '../harness/process.ts'
 import { freshStart, ottlaChild, runOttla } from '../harness/targets/ottla.ts'
 import { propertiesText } from '../harness/targets/properties.ts'
 import type { Target as Broker } from '../harness/targets/target.ts'
@@ -15,7 +16,7 @@ const SERVICES = ['registry', 'connect', 'sql']
 
 type Settings = Readonly<Record<string, string | number>>
 
-export type Part = Pick<Broker, 'crash' | 'kill' | 'output'>
+export type Part = Pick<Broker, 'crash' | 'kill' | 'stop' | 'output'>
 
 export interface Cluster {
   readonly dir: string
@@ -48,13 +49,19 @@ export async function startPart(
   await start()
   return {
     kill,
+    stop: () => stopChild(children.at(-1)!).then(() => {}),
     crash: () => kill().then(start),
     output: () => children.map((child) => child.output()).join('\nkill -9\n'),
   }
 }
 
+/** A mirror refuses a source with its own id. The first byte keeps the id from beginning with a hyphen. */
+function newClusterId(): string {
+  return randomBytes(16).fill(0, 0, 1).toString('base64url')
+}
+
 export async function singleBroker(settings: Settings): Promise<Cluster> {
-  const broker = await freshStart(settings)
+  const broker = await freshStart(settings, newClusterId())
   return {
     dir: broker.dir,
     kafka: new Kafka({ brokers: [broker.bootstrap], logger: 'error' }),

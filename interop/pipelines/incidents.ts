@@ -23,9 +23,9 @@ export interface Pipeline {
   converge(): Promise<void>
 }
 
-type Incident = (pipeline: Pipeline) => Promise<void>
+export type Incident<Subject = Pipeline> = (pipeline: Subject) => Promise<void>
 
-const POLL = { timeout: TIMEOUT_MS, interval: 200 }
+export const POLL: { readonly timeout: number; readonly interval: number } = { timeout: TIMEOUT_MS, interval: 200 }
 const OWN_SLOT = 'FROM pg_replication_slots WHERE database = current_database()'
 
 /** The source changes while the capture is stopped. */

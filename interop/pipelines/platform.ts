@@ -16,14 +16,17 @@ interface PlatformOptions {
   readonly isSecured?: boolean
   readonly brokerSettings?: Settings
   readonly workerSettings?: Settings
+  /** Runs once the brokers are ready. */
+  readonly beforeServices?: (platform: Platform) => Promise<unknown>
 }
 
 export class Platform implements AsyncDisposable {
   /** Receives the log of each process. */
   readonly dir: string
+  /** The administrator's client properties. */
+  readonly adminConfig: string
   #cluster: Cluster
   readonly #startCluster: () => Promise<Cluster>
-  readonly #adminConfig: string
   /** The URL of each service, by its environment variable. */
   readonly #urls: Record<string, string> = {}
   readonly #parts = new Map<string, Part>()
@@ -34,13 +37,13 @@ export class Platform implements AsyncDisposable {
     this.dir = cluster.dir
     this.#cluster = cluster
     this.#startCluster = startCluster
-    this.#adminConfig = join(this.dir, 'admin.properties')
+    this.adminConfig = join(this.dir, 'admin.properties')
     this.#useCluster(cluster)
   }
 
   static async start(
     partitions: number,
-    { isSecured = false, brokerSettings, workerSettings }: PlatformOptions = {},
+    { isSecured = false, brokerSettings, workerSettings, beforeServices }: PlatformOptions = {},
   ): Promise<Platform> {
     const startCluster = (): Promise<Cluster> =>
       (isSecured ? securedCluster : singleBroker)({
@@ -51,6 +54,7 @@ export class Platform implements AsyncDisposable {
         ...brokerSettings,
       })
     const platform = new Platform(await startCluster(), startCluster)
+    await beforeServices?.(platform)
     await Promise.all([
       platform.service('OTTLA_REGISTRY', ['registry'], '/subjects'),
       platform.service('OTTLA_CONNECT', ['connect', 'start'], '/readyz', {
@@ -76,6 +80,19 @@ export class Platform implements AsyncDisposable {
   get headers(): { readonly authorization?: string } {
     const { password } = this.#cluster
     return password === undefined ? {} : { authorization: `Basic ${btoa(`admin:${password}`)}` }
+  }
+
+  /** The settings with which a connector logs in to the registry. */
+  get registryLogin(): Settings {
+    const { password } = this.#cluster
+    const parts = password === undefined ? [] : ['key', 'value']
+    return Object.fromEntries(
+      parts.map((part) => [`${part}.converter.basic.auth.user.info`, `ottla-connect:${password}`]),
+    )
+  }
+
+  get bootstrap(): string {
+    return /^bootstrap\.servers=(.*)/m.exec(this.#cluster.propertiesOf())![1]!
   }
 
   get partNames(): readonly string[] {
@@ -120,7 +137,7 @@ export class Platform implements AsyncDisposable {
 
   #useCluster(cluster: Cluster): void {
     this.#cluster = cluster
-    writeFileSync(this.#adminConfig, cluster.propertiesOf())
+    writeFileSync(this.adminConfig, cluster.propertiesOf())
     for (const [index, part] of cluster.brokers.entries()) {
       this.#parts.set(index === 0 ? 'broker' : `broker-${index + 1}`, part)
     }
@@ -138,19 +155,28 @@ export class Platform implements AsyncDisposable {
   /** Runs `ottla ARGS` as the administrator, and resolves to its standard output. Rejects if the command fails. */
   cli(...args: readonly string[]): Promise<string> {
     const { password } = this.#cluster
-    const command = [...args, '--config', this.#adminConfig]
-    if (password === undefined) return runOttla(command, this.#urls)
+    const command = [...args, '--config', this.adminConfig]
+    // Before the services run, there are no logins to add.
+    if (password === undefined || !('OTTLA_CONNECT' in this.#urls)) return runOttla(command, this.#urls)
     if (args[0] === 'connect' && args[1] === 'create') {
-      for (const part of ['key', 'value']) {
-        command.push(`${part}.converter.basic.auth.user.info=ottla-connect:${password}`)
-      }
+      command.push(...Object.entries(this.registryLogin).map((setting) => setting.join('=')))
     }
     command.push('-X', `schema.registry.url=${this.#urls['OTTLA_REGISTRY']}`)
     command.push('-X', 'basic.auth.credentials.source=SASL_INHERIT')
     return runOttla(command, { ...this.#urls, OTTLA_CONNECT: this.connectUrl.replace('//', `//admin:${password}@`) })
   }
 
-  /** Kills a process with SIGKILL, and starts it again. */
+  /** Kills a process with SIGKILL. */
+  kill(name: string): Promise<void> {
+    return this.#parts.get(name)!.kill()
+  }
+
+  /** Shuts a process down cleanly. */
+  stop(name: string): Promise<void> {
+    return this.#parts.get(name)!.stop()
+  }
+
+  /** Kills a process with SIGKILL unless it has ended, and starts it again. */
   crash(name: string): Promise<void> {
     return this.#parts.get(name)!.crash()
   }

@@ -6,15 +6,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Random } from '@ottla/base'
 import { expect, vi } from 'vitest'
 import type { Database } from './databases.ts'
-import { INCIDENTS, type Pipeline } from './incidents.ts'
+import { INCIDENTS, type Incident, type Pipeline, POLL } from './incidents.ts'
 import type { Platform } from './platform.ts'
-import { TIMEOUT_MS } from './round.ts'
 
 export const INTERFACES = ['cli', 'rest', 'apply'] as const
 
 const TABLES = ['orders', 'items']
 /** Rows up to this id are never deleted. */
-const STABLE_ROWS = 20
+export const STABLE_ROWS = 20
 const ROWS_PER_CHANGE = 10
 
 type Config = Readonly<Record<string, string>>
@@ -28,9 +27,15 @@ export interface LifeCycle {
   readonly random: Random
 }
 
-export async function runLifeCycle(life: LifeCycle): Promise<void> {
-  const { platform, source } = life
-  const pipeline = new DeclaredPipeline(life)
+export function runLifeCycle(life: LifeCycle): Promise<void> {
+  return judge(new DeclaredPipeline(life), life.incidents, INCIDENTS[life.source.dialect])
+}
+
+export async function judge<Subject extends DeclaredPipeline>(
+  pipeline: Subject,
+  names: readonly string[],
+  incidents: Readonly<Record<string, Incident<Subject>>>,
+): Promise<void> {
   await pipeline.createTables()
   const stopped = new AbortController()
   let watcher: Promise<readonly string[]> = Promise.resolve([])
@@ -38,8 +43,8 @@ export async function runLifeCycle(life: LifeCycle): Promise<void> {
     await pipeline.declare()
     await pipeline.converge()
     watcher = findMissingRows(pipeline, stopped.signal)
-    for (const name of life.incidents) {
-      await INCIDENTS[source.dialect][name]!(pipeline)
+    for (const name of names) {
+      await incidents[name]!(pipeline)
       await pipeline.converge(name)
       await pipeline.change()
       await pipeline.converge(`a change after: ${name}`)
@@ -48,7 +53,7 @@ export async function runLifeCycle(life: LifeCycle): Promise<void> {
     stopped.abort()
     await watcher
     for (const name of [pipeline.capture, ...pipeline.copies.map(({ sink }) => sink)]) {
-      await platform.request('DELETE', `/connectors/${name}`).catch(() => {})
+      await pipeline.platform.request('DELETE', `/connectors/${name}`).catch(() => {})
     }
   }
   expect(await watcher, 'the target lacked rows that the source always had').toEqual([])
@@ -68,17 +73,17 @@ async function findMissingRows(pipeline: DeclaredPipeline, signal: AbortSignal):
   return [...found]
 }
 
-class DeclaredPipeline implements Pipeline {
-  readonly platform: Platform
+export class DeclaredPipeline implements Pipeline {
+  platform: Platform
   readonly source: Database
   readonly target: Database
   readonly capture: string
   readonly copies: Pipeline['copies']
   replacedTable: string | null = null
-  readonly #life: LifeCycle
+  readonly #life: Omit<LifeCycle, 'incidents'>
   #nextId = 1
 
-  constructor(life: LifeCycle) {
+  constructor(life: Omit<LifeCycle, 'incidents'>) {
     const { name, dialect } = life.source
     this.#life = life
     this.platform = life.platform
@@ -147,14 +152,16 @@ class DeclaredPipeline implements Pipeline {
   async converge(after = 'the declaration'): Promise<void> {
     const marker = this.#life.random.below(1e9)
     for (const table of TABLES) await this.source.execute(`UPDATE ${table} SET label = '${marker}' WHERE id = 20`)
-    const compare = async (): Promise<void> => {
-      const problems = `after ${after}: ${String(await this.platform.failures())}`
-      for (const table of TABLES) {
-        const select = `SELECT id, label, amount FROM ${table} ORDER BY id`
-        expect(await this.target.query(select).catch(String), problems).toEqual(await this.source.query(select))
-      }
+    await vi.waitFor(() => this.compare(after), POLL)
+  }
+
+  /** Rejects unless the target equals the source. */
+  protected async compare(after: string): Promise<void> {
+    const problems = `after ${after}: ${String(await this.platform.failures())}`
+    for (const table of TABLES) {
+      const select = `SELECT id, label, amount FROM ${table} ORDER BY id`
+      expect(await this.target.query(select).catch(String), problems).toEqual(await this.source.query(select))
     }
-    await vi.waitFor(compare, { timeout: TIMEOUT_MS, interval: 200 })
   }
 
   async #insert(count: number): Promise<void> {
