@@ -63,14 +63,18 @@ export function addReverseCommand(command: Command): void {
           ) {
             return
           }
-          const begin = () => beginReverse(oldSource, name, plan, { from, ...Object.fromEntries(connection) })
-          const stopAndBegin = () => withApplicationsStopped(oldSource, applications, begin)
+          const begin = (latest: ReversePlan) =>
+            beginReverse(oldSource, name, latest, { from, ...Object.fromEntries(connection) })
+          const stopAndBegin = () => withApplicationsStopped(oldSource, applications, () => begin(plan))
           if (options.save === undefined) {
             checkUnchanged(name, plan.extra, await stopAndBegin())
           } else {
-            // Running queries write until they are stopped, and so does the abort of a transaction.
-            const replan = () => planReverse(current, oldSource, name)
-            await beginAndSave(oldSource, options.save, () => stopAndBegin().then(replan))
+            await beginAndSave(oldSource, options.save, async () => {
+              await stopAndBegin()
+              // Queries write and purge their topics until they are stopped, and an aborted transaction adds markers.
+              const latest = await planReverse(current, oldSource, name)
+              return { ...latest, extra: await begin(latest) }
+            })
           }
           await new Mirrors(oldSource).resume(name)
           print(`the old source now has the mirror ${name} of this cluster\n`)
