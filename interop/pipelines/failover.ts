@@ -35,6 +35,8 @@ const QUERIES: Readonly<Record<string, Query>> = {
     from: 'priced group by price',
   },
 }
+/** The ids of `whileWriting` begin above those of `change`. */
+const FIRST_WRITTEN_ID = 1000
 const MIRROR = 'dr'
 const MISSING_COLUMNS = /table (\w+) has no column for (.+?)\. Add the columns/
 const ADVICE = /(?<=`ottla )(streams rebuild|connect resync) [^`]+/g
@@ -47,6 +49,7 @@ export class MirroredPipeline extends DeclaredPipeline {
   readonly random: Random
   readonly #journal: string
   #version = 0
+  #nextWrittenId = FIRST_WRITTEN_ID
   /** The advice that has been followed since the last switch. Having to repeat it would be a fault. */
   readonly #followed = new Set<string>()
   /** The errors of advised commands. They stay, because the comparison is retried. */
@@ -118,19 +121,20 @@ export class MirroredPipeline extends DeclaredPipeline {
     await this.source.execute('UPDATE orders SET amount = amount + 1000; UPDATE items SET amount = amount + 1000')
   }
 
-  /** Inserts, updates and deletes rows for as long as `work` takes. */
+  /** Inserts, updates and deletes rows for as long as `work` takes. Most rows stay, so that no fault is overwritten. */
   async whileWriting(work: () => Promise<void>): Promise<void> {
     await using session = await this.source.connect()
     const random = this.random.fork(`writer ${this.random.below(1e9)}`)
     const done = new AbortController()
     const write = async (): Promise<void> => {
       while (!done.signal.aborted) {
+        const id = this.#nextWrittenId++
+        const anyId = (): number => FIRST_WRITTEN_ID + random.below(id + 1 - FIRST_WRITTEN_ID)
         const table = random.below(2) === 0 ? 'orders' : 'items'
-        const [id, deleted] = [1000 + random.below(20), 1000 + random.below(20)]
-        const region = random.below(2) === 0 ? 1 + random.below(STABLE_ROWS) : 1000 + random.below(20)
-        await session.execute(`DELETE FROM ${table} WHERE id = ${deleted}`)
-        await session.execute(`INSERT INTO ${table} VALUES (${id}, 'busy', ${random.below(30)}, ${region})
-          ON CONFLICT (id) DO UPDATE SET amount = excluded.amount, region = excluded.region`)
+        const region = random.below(2) === 0 ? 1 + random.below(STABLE_ROWS) : anyId()
+        await session.execute(`INSERT INTO ${table} VALUES (${id}, 'written', ${random.below(1000)}, ${region});
+          UPDATE ${table} SET amount = ${random.below(1000)} WHERE id = ${anyId()}`)
+        await session.execute(`DELETE FROM ${table} WHERE id = ${anyId()}`)
         await sleep(100)
       }
     }
@@ -154,7 +158,15 @@ export class MirroredPipeline extends DeclaredPipeline {
     const { platform, standby } = this
     const saved = join(standby.dir, `only-here-${this.random.below(1e9)}.jsonl`)
     const source = ['--source-config', standby.adminConfig, '--save', saved]
-    await this.run(platform, 'mirror', 'reverse', MIRROR, ...source, ...sourceOptions(platform), '--yes')
+    const args = ['mirror', 'reverse', MIRROR, ...source, ...sourceOptions(platform), '--yes']
+    const attempt = (): Promise<string> => this.run(platform, ...args).then(() => '', String)
+    // The consumers of a killed worker stay in their groups for a while.
+    const outcome = async (): Promise<string> => {
+      const error = await attempt()
+      if (error.includes('wait until their sessions expire')) throw new Error(error)
+      return error
+    }
+    expect(await vi.waitFor(outcome, POLL)).toBe('')
   }
 
   /** Resolves once the standby has the offsets of every query. */
@@ -237,7 +249,7 @@ async function failOver(pipeline: MirroredPipeline): Promise<void> {
     await pipeline.change()
     await pipeline.run(standby, 'mirror', 'pause', MIRROR)
     await pipeline.change()
-    const select = 'SELECT max(id) FROM orders WHERE id < 1000'
+    const select = `SELECT max(id) FROM orders WHERE id < ${FIRST_WRITTEN_ID}`
     await expect.poll(() => pipeline.target.query(select), POLL).toEqual(await pipeline.source.query(select))
     await Promise.all(lost.partNames.map((name) => lost.kill(name)))
     await pipeline.change()
