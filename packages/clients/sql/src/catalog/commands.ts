@@ -3,7 +3,6 @@
 import { crc32c } from '@ottla/base'
 import { isControlTopic } from '@ottla/base/system-topics'
 import { fetchTopicRights } from '@ottla/platform'
-import { createHostedTopic } from '@ottla/platform/hosted-topic'
 import { SqlError, withSourceLocation } from '../errors.ts'
 import { createWriter } from '../formats/writer.ts'
 import {
@@ -470,12 +469,7 @@ async function ensureTopic(
       ...('CLEANUP_POLICY' in properties && { 'cleanup.policy': properties['CLEANUP_POLICY']! }),
       ...(retentionMs !== undefined && { 'retention.ms': `${retentionMs}` }),
     }
-    await createHostedTopic(kafka, {
-      name,
-      partitions,
-      configs,
-      ...(replicationFactor !== undefined && { replicationFactor }),
-    })
+    await topics.create({ name, partitions, configs, ...(replicationFactor !== undefined && { replicationFactor }) })
     // The next statement may ask any broker for the topic. One that is down must not fail this statement.
     await topics.untilCreated([name], { totalTimeoutMs: NEW_TOPIC_TIMEOUT_MS }).catch(() => {})
     return
