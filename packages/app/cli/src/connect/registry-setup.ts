@@ -14,14 +14,16 @@ export async function checkConverterLogins(plans: readonly Pick<Plan, 'config'>[
 
 export async function prepareCapturedSubjects(topics: readonly string[], options: RegistryOption): Promise<void> {
   const registry = new RegistryClient(await resolveRegistryConnection(options))
-  for (const subject of topics.map((topic) => `${topic}-value`)) {
+  for (const topic of topics) {
     try {
-      if (await allowMigrations(registry, subject)) {
-        print(`set the compatibility of ${subject} to NONE, so that it can follow migrations\n`)
+      const changed: string[] = []
+      for (const subject of [`${topic}-key`, `${topic}-value`]) {
+        if (await allowMigrations(registry, subject)) changed.push(subject)
       }
+      if (changed.length > 0) print(`set the compatibility of ${changed.join(' and ')} to NONE, for migrations\n`)
     } catch (error) {
       process.stderr.write(
-        `warning: cannot set the compatibility of ${subject} to NONE, so changing a column's type may stop the connector: ${(error as Error).message}\n`,
+        `warning: cannot set the compatibility of the subjects of ${topic} to NONE, so changing a column's type may stop the connector: ${(error as Error).message}\n`,
       )
     }
   }

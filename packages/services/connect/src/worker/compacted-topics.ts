@@ -67,11 +67,13 @@ export class CompactedTopics {
   }
 
   /** Only warns, because the worker may lack the permission, and a user may have done it already. */
-  async allowMigrations(topic: string, part: 'key' | 'value'): Promise<void> {
-    await this.#writer.converters[part].allowMigrations?.(topic).catch((error: Error) => {
-      const message = "cannot turn off a subject's compatibility check, so a migration may stop the connector"
-      this.#writer.logger.log('warn', message, { subject: `${topic}-${part}`, error: error.message })
-    })
+  async allowMigrations(topic: string): Promise<void> {
+    for (const part of ['key', 'value'] as const) {
+      await this.#writer.converters[part].allowMigrations?.(topic).catch((error: Error) => {
+        const message = "cannot turn off a subject's compatibility check, so a migration may stop the connector"
+        this.#writer.logger.log('warn', message, { subject: `${topic}-${part}`, error: error.message })
+      })
+    }
   }
 
   /** Identifies the rules that apply to the values from now on. Empty without any. */

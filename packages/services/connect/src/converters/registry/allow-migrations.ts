@@ -1,8 +1,9 @@
 import { type RegistryClient, SchemaError } from '@ottla/schema'
 
 /**
- * Turns off the compatibility check for the rows of a captured topic, and resolves to false if the subject has its own
+ * Turns off the compatibility check for a subject of a captured topic, and resolves to false if it has its own
  * configuration. The registry cannot undo a migration: rejecting its schema would only stop the capture of every table.
+ * The capture guards the key itself, and stops only the table whose key has changed.
  */
 export async function allowMigrations(registry: RegistryClient, subject: string): Promise<boolean> {
   const path = `/config/${encodeURIComponent(subject)}`

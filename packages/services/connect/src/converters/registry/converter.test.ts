@@ -137,6 +137,7 @@ it('distinguishes a bad record from an unavailable registry, and fails over', as
   await expect(write()).rejects.toThrow(RetriableError)
   second.status = 409
   await expect(write()).rejects.toThrow(DataError)
+  await expect(write()).rejects.toThrow('compatibility to NONE')
   second.status = 401
   await expect(write()).rejects.toThrow(ConfigError)
   await expect(one.fromBytes('t', Buffer.from('{"id":1}'))).rejects.toThrow(/does not begin with a schema id/)

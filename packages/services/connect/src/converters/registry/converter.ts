@@ -56,6 +56,9 @@ interface Writer {
 
 type Write = (value: unknown) => Buffer | Promise<Buffer>
 
+const INCOMPATIBLE_SCHEMA_ADVICE =
+  "To allow the change, set the subject's compatibility to NONE, and restart the connector. A table capture sets it itself if its registry user has ALTER_CONFIGS on the topic"
+
 export class RegistryConverter implements Converter {
   hasSecrets = false
   sendDeadLetter: Converter['sendDeadLetter'] = undefined
@@ -244,6 +247,7 @@ export class RegistryConverter implements Converter {
       // A missing encryption key must fail the task, or error tolerance would drop every record.
       if (readFailureCause(error) === 'setup') throw new ConfigError(error.message)
       if (error instanceof RuleError) throw new RuleFailedError(error.message)
+      if (error.status === 409) throw new DataError(`${error.message}. ${INCOMPATIBLE_SCHEMA_ADVICE}`)
       if (!error.retriable) throw new DataError(error.message)
       throw new RetriableError(error.message)
     }

@@ -261,10 +261,7 @@ export class TableSync {
       this.#topicIds.set(topic, id)
       const known = this.#states.get(topic)
       if (known?.id !== digest(id)) {
-        if (known?.id !== undefined) {
-          await this.#topics.prepare(topic)
-          await this.#topics.allowMigrations(topic, 'key')
-        }
+        if (known?.id !== undefined) await this.#topics.prepare(topic)
         this.#grownTopics.delete(topic)
         this.#update(topic, { id: digest(id), partitions: partitions.length, key: undefined })
         this.#invalidate(topic)
@@ -341,7 +338,7 @@ export class TableSync {
   async #prepare(topic: string): Promise<void> {
     if (this.#preparedTopics.has(topic)) return
     await this.#topics.prepare(topic)
-    await this.#topics.allowMigrations(topic, 'value')
+    await this.#topics.allowMigrations(topic)
     this.#preparedTopics.add(topic)
   }
 
