@@ -88,6 +88,11 @@ describe.each([false, true])('secured: %s', (isSecured) => {
     (rows) => followMergeAdvice(platform, rows),
   )
 
+  test.runIf(isSecured)('a worker that may not configure subjects follows a changed primary key', async () => {
+    const incidents = ['changed primary key']
+    await run('postgres', 'postgres', { platform, declaredBy: 'cli', incidents, random: new SimRandom(1) })
+  })
+
   test.each(SEEDS.filter((seed) => seed % 2 === Number(isSecured)))('seed %i', async (seed) => {
     const random = new SimRandom(seed)
     const from = pick(random, DIALECTS)

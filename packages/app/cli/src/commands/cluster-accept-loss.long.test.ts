@@ -53,8 +53,10 @@ it('moves back the groups that would skip the records at reused offsets', async 
   expect(await offsets()).toEqual([1, 4, 3, 5])
 
   const member = kafka.consumer({ groupId: 'manual', topics: ['orders'], autoCommit: false })
-  await member[Symbol.asyncIterator]().next()
+  const records = member[Symbol.asyncIterator]()
+  await records.next()
   expect((await run(...command, '--yes')).err).toMatch(/some losses could not be accepted:\n +orders-0: .*manual/)
+  await records.return?.(undefined)
   await member.close()
   await output(...command, '--yes')
   expect(await offsets()).toEqual([1, 2, 2, 5])
