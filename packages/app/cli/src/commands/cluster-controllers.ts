@@ -1,6 +1,7 @@
 /** `ottla cluster add-controller`, `remove-controller` and `remove-node`: change a cluster's members (KIP-853). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Address, formatAddress, ZERO_UUID } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { type Kafka, KafkaError, type Quorum, type QuorumReplica } from '@ottla/client'
 import { parseAddress } from '@ottla/client/internal'
 import { requireAllTopicsVisible } from '@ottla/client/moves'
@@ -19,6 +20,7 @@ interface Options extends ClusterOptions, ConfirmOptions {
 const CATCH_UP_TIMEOUT_MS = 30_000
 /** How long the quorum may take to notice that a node has stopped. */
 const STOP_TIMEOUT_MS = 10_000
+const FETCH_TIME_JITTER_MS = 10
 const POLL_INTERVAL_MS = 500
 /** A running node fetches within this many polls. */
 const SILENT_ATTEMPTS = 2
@@ -192,11 +194,9 @@ async function waitForController(kafka: Kafka, id: number): Promise<{ quorum: Qu
   for (let attempt = 0; performance.now() < deadline; attempt++) {
     const quorum = await requireDynamicQuorum(kafka)
     before = before?.leaderEpoch === quorum.leaderEpoch ? before : quorum
-    const earlier = [...before.voters, ...before.observers]
-    const isRunning = (replica: QuorumReplica): boolean =>
-      id === quorum.leaderId ||
-      replica.lastFetch !==
-        earlier.find(({ nodeId, directoryId }) => nodeId === id && directoryId === replica.directoryId)?.lastFetch
+    // The leader's own entry has its current time. It converts the others anew for each response, so they can jitter.
+    const sinceMs = maxOf(before.voters.map(({ lastFetch }) => lastFetch ?? 0)) + FETCH_TIME_JITTER_MS
+    const isRunning = ({ lastFetch }: QuorumReplica): boolean => id === quorum.leaderId || (lastFetch ?? 0) > sinceMs
     const running = [...quorum.voters, ...quorum.observers].find(
       (replica) => replica.nodeId === id && isCaughtUp(quorum, replica) && isRunning(replica),
     )
