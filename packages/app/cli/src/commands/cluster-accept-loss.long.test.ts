@@ -89,7 +89,7 @@ it('names a stopped group that has read records of which no broker knows any mor
   }
   await expect
     .poll(health, { timeout: 60_000 })
-    .toEqual([expect.stringMatching(/orders-0 +data loss +lacks offsets 2-3, which group ahead has read/)])
+    .toEqual([expect.stringMatching(/orders-0 +group ahead +lacks offsets 2-3, which group ahead has read/)])
   await output('cluster', 'accept-loss', '--yes', ...client)
   expect(await offsetsOf(kafka, ['behind', 'ahead', 'arbitrary'])).toEqual([2, 2, 1000])
   await output('cluster', 'health', ...client)

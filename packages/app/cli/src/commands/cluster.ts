@@ -151,8 +151,8 @@ async function groupProblems(kafka: Kafka, skipped: Set<string>): Promise<Health
   return rewinds.map(({ groupId, topic, partition, committed, offset }) => ({
     kind: 'partition',
     subject: `${topic}-${partition}`,
-    problem: 'data loss',
-    details: `lacks ${describeLostOffsets([{ from: offset, to: committed }])}, which group ${groupId} has read, so it would skip new records. Run \`ottla cluster accept-loss --dry-run\``,
+    problem: 'group ahead',
+    details: `lacks ${describeLostOffsets([{ from: offset, to: committed }])}, which group ${groupId} has read before a restore or a recreation of the topic, so it would skip new records. Run \`ottla cluster accept-loss --dry-run\``,
   }))
 }
 

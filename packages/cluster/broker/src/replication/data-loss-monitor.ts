@@ -14,7 +14,7 @@ import {
   type Timer,
 } from '@ottla/base'
 import { type FormerLoss, type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
-import { LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import { directoryOf, LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
 import type { MetadataUpdate } from '../cluster/metadata-update.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
@@ -95,7 +95,8 @@ export class DataLossMonitor {
         losses.of(replica.name).length === 0 &&
         hasLostDisk(replica.registration, id, directories)
       ) {
-        losses.consider({ kind: 'replaced-directory', partition: replica.name })
+        const directoryId = directoryOf(replica.registration, id)
+        losses.consider({ kind: 'replaced-directory', partition: replica.name, directoryId })
       }
       this.check(replica)
     }

@@ -47,7 +47,11 @@ export class LogLoader {
         onFailure(found.dir, error)
       }
     }
-    for (const name of returned) losses.recoverBelow(name, logs.get(name)?.log.endOffset ?? 0)
+    for (const { name, dir } of returned) {
+      // Whatever this directory itself has lost, its own recovery and its generation reveal.
+      losses.remove(name, ({ lostDirectory }) => lostDirectory === dir.directoryId)
+      losses.recoverBelow(name, logs.get(name)?.log.endOffset ?? 0)
+    }
     for (const { name } of this.#interruptedMoves) {
       await this.openLater(name).catch((error: Error) => {
         if (!(error instanceof DiskError)) throw error

@@ -4,6 +4,7 @@
  * Recovery discards only what it can show was never acknowledged. Anything else is kept, and is either repaired from a
  * replica or reported. `recordLosses` runs before the other actions, because they destroy evidence.
  */
+import type { Uuid } from '@ottla/base'
 import { minOf, pushAll } from '@ottla/base/arrays'
 import type { LostOffsets } from '@ottla/protocol'
 import {
@@ -23,6 +24,7 @@ import type {
   JournaledSegmentEvidence,
   LogEvidence,
   MissingLogEvidence,
+  RestoredDirectoryEvidence,
   SealedSegmentEvidence,
   TailEvidence,
   UnlistedLogEvidence,
@@ -42,6 +44,8 @@ export interface LossDetails {
   readonly reason: string
   /** Present while the log's files are damaged. */
   readonly salvage?: SalvagePlan
+  /** The id of the missing log directory that last held the replica. */
+  readonly lostDirectory?: Uuid | undefined
 }
 
 /** The ledger accepts nothing else, and no other module can create one. */
@@ -97,13 +101,12 @@ export function decideRecovery(evidence: Evidence): RecoveryAction[] {
       const reason = 'the target of an interrupted move is missing; using the original, which may lack recent records'
       return [log('error', reason, partition), suspect(partition, [], reason), distrust([partition])]
     }
-    case 'replaced-directory':
-      return [suspect(partition, from(0), 'the log directory that held the replica was replaced or removed')]
-    case 'restored-directory': {
-      const reason = `${evidence.dir} is in an earlier state than it has been, as if restored from a snapshot`
-      const status = evidence.isOnlyEligible ? 'reported' : 'suspected'
-      return [declareLoss(status, { partition, ranges: from(evidence.endOffset), reason }), distrust([partition])]
+    case 'replaced-directory': {
+      const reason = 'the log directory that held the replica was replaced or removed'
+      return [declareLoss('suspected', { partition, ranges: from(0), reason, lostDirectory: evidence.directoryId })]
     }
+    case 'restored-directory':
+      return decideRestoredDirectory(evidence)
     case 'assessment': {
       const { ranges, problem: reason, salvage, isBeyondRepair } = evidence
       return [declareLoss(isBeyondRepair ? 'reported' : 'suspected', { partition, ranges, reason, salvage })]
@@ -445,6 +448,15 @@ function wasNeverCreated(evidence: AbsentReplicaEvidence): boolean {
   const { hasCrashed, isListed, listedEpochs, registeredEpoch, hasLostDirectory, isReportedOffline } = evidence
   if (!hasCrashed || isListed || hasLostDirectory || isReportedOffline) return false
   return listedEpochs.every((epoch) => epoch === registeredEpoch)
+}
+
+function decideRestoredDirectory(evidence: RestoredDirectoryEvidence): RecoveryAction[] {
+  const { partition, dir, endOffset, isOnlyEligible, hadSoleSuccessor } = evidence
+  const reason = `${dir} is in an earlier state than it has been, as if restored from a snapshot`
+  const tail = declareLoss(isOnlyEligible ? 'reported' : 'suspected', { partition, ranges: from(endOffset), reason })
+  if (hadSoleSuccessor !== true || endOffset === 0) return [tail, distrust([partition])]
+  const reused = `the disk that had replaced ${dir} is gone, and its records may have reused earlier offsets`
+  return [tail, declareLoss('reported', { partition, ranges: from(0), reason: reused }), distrust([partition])]
 }
 
 // Other replicas

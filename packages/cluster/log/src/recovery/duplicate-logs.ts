@@ -2,13 +2,17 @@
  * Settles partitions that are in two log directories. A broker that runs without one of its directories creates those
  * replicas anew, so they exist twice when the directory returns. The broker's last registration tells which is which.
  */
-import { type Disk, DiskError, readWhole, type Uuid } from '@ottla/base'
+import { type Disk, DiskError, readWhole } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
+import { parseEpochCheckpoint } from '../directory/checkpoint-file.ts'
 import type { LogDir } from '../directory/log-dir.ts'
 import { MOVED_LABEL } from '../directory/moved-log.ts'
 import { parsePartitionMetadata } from '../directory/partition-metadata.ts'
 import type { ManagerContext } from '../manager/context.ts'
 import {
+  LEADER_EPOCH_FILE,
   LOG_SUFFIX,
+  offsetOfFileName,
   PARTITION_METADATA_FILE,
   STRAY_DIR_SUFFIX,
   segmentFileName,
@@ -27,8 +31,8 @@ type Copy = FoundLogs['partitions'][number] & { readonly dir: LogDir }
 
 export interface SettledLogs {
   readonly all: FoundLogs[]
-  /** The sole replicas whose returned log has replaced an empty one. */
-  readonly returned: readonly string[]
+  /** The sole replicas whose returned log has replaced one without records of its own. */
+  readonly returned: readonly Copy[]
 }
 
 /** Sets the superseded copies aside as strays. Throws DuplicateLogError before any change. */
@@ -43,20 +47,16 @@ export async function settleDuplicates(context: ManagerContext, all: readonly Fo
   const duplicates = [...Map.groupBy(copies, ({ name }) => name).values()].filter(({ length }) => length > 1)
   refuse(duplicates.filter((same) => same.filter(isRegistered).length !== 1))
   const superseded: Copy[] = []
-  const returned: string[] = []
+  const returned: Copy[] = []
   for (const same of duplicates) {
     const current = same.find(isRegistered)!
+    const others = same.filter((copy) => copy !== current)
     // With other replicas, even an empty log is part of their history, which the returned one would contradict.
-    const assignment = options.assignmentOf?.(current)
-    const isSole = assignment?.isSoleReplica === true
-    const [other, ...more] = same.filter((copy) => copy !== current)
-    const prefersReturned =
-      isSole &&
-      more.length === 0 &&
-      (await isUnused(disk, current)) &&
-      (await topicIdOf(disk, other!)) === assignment.topicId
-    if (prefersReturned) returned.push(current.name)
-    for (const copy of prefersReturned ? [current] : [other!, ...more]) {
+    const isSole = options.assignmentOf?.(current)?.isSoleReplica === true
+    const prefersReturned = isSole && others.length === 1 && (await includesAllOf(disk, others[0]!, current))
+    if (prefersReturned) returned.push(others[0]!)
+    else pointToCopies(context, current.name, others)
+    for (const copy of prefersReturned ? [current] : others) {
       superseded.push(copy)
       await setAside(context, copy, !isSole || prefersReturned).catch((error: unknown) => {
         if (!(error instanceof DiskError)) throw error
@@ -85,16 +85,38 @@ function refuse(duplicates: readonly (readonly Copy[])[]): void {
   )
 }
 
-/** True if the log has never had a record. */
-async function isUnused(disk: Disk, { dir, name }: Copy): Promise<boolean> {
-  const first = segmentFileName(0, LOG_SUFFIX)
-  const segments = (await disk.list(`${dir.path}/${name}`)).filter((file) => file.name.includes(LOG_SUFFIX))
-  return segments.length === 1 && (await disk.stat(`${dir.path}/${name}/${first}`))?.size === 0
+/** True if `current` has never had a record, except the remote ones of a tiered log that `returned` has too. */
+async function includesAllOf(disk: Disk, returned: Copy, current: Copy): Promise<boolean> {
+  const [old, now] = [await describeCopy(disk, returned), await describeCopy(disk, current)]
+  const [baseOffset, ...more] = now.baseOffsets
+  if (now.topicId === null || now.topicId !== old.topicId || baseOffset === undefined || more.length > 0) return false
+  const segment = await disk.stat(`${current.dir.path}/${current.name}/${segmentFileName(baseOffset, LOG_SUFFIX)}`)
+  if (segment?.size !== 0) return false
+  if (baseOffset === 0) return true
+  const lastEpochOf = ({ epochs }: typeof old): number | undefined =>
+    epochs.findLast(({ startOffset }) => startOffset < baseOffset)?.epoch
+  const isSameHistory = lastEpochOf(now) !== undefined && lastEpochOf(now) === lastEpochOf(old)
+  return isSameHistory && now.logStartOffset <= old.logStartOffset && maxOf(old.baseOffsets) >= baseOffset
 }
 
-async function topicIdOf(disk: Disk, { dir, name }: Copy): Promise<Uuid | null> {
-  const bytes = await readWhole(disk, `${dir.path}/${name}/${PARTITION_METADATA_FILE}`)
-  return bytes === null ? null : parsePartitionMetadata(bytes.toString())
+async function describeCopy(disk: Disk, { dir, name, offsets }: Copy) {
+  const path = `${dir.path}/${name}`
+  const textOf = async (file: string): Promise<string> => (await readWhole(disk, `${path}/${file}`))?.toString() ?? ''
+  return {
+    topicId: parsePartitionMetadata(await textOf(PARTITION_METADATA_FILE)),
+    epochs: parseEpochCheckpoint(await textOf(LEADER_EPOCH_FILE)) ?? [],
+    baseOffsets: (await disk.list(path)).flatMap((file) => offsetOfFileName(file.name, LOG_SUFFIX) ?? []),
+    logStartOffset: offsets['log-start-offset-checkpoint'] ?? 0,
+  }
+}
+
+/** An operator must not give up records without knowing that they are back. */
+function pointToCopies({ losses }: ManagerContext, name: string, copies: readonly Copy[]): void {
+  const places = copies.map(({ dir }) => dir.path).join(' and ')
+  for (const entry of losses.of(name).filter(({ status, salvage }) => status === 'reported' && !salvage)) {
+    const reason = `${entry.reason}. Its earlier log has returned, and is kept in ${places}: see \`ottla storage strays\``
+    losses.setStatus({ ...entry, reason }, entry.status)
+  }
 }
 
 /** A stray that `mayBeRedundant` is deleted once its leader shows that it has the records. */

@@ -2,6 +2,7 @@
  * The input of `decideRecovery`: what was observed, as plain data and without any judgment. Partitions are named
  * `topic-partition`, and all ends are exclusive.
  */
+import type { Uuid } from '@ottla/base'
 import type { LostOffsets } from '@ottla/protocol'
 import type { ListedSegment } from '../directory/segment-inventory.ts'
 import type { BadBytes, BatchFault } from '../segment/scan.ts'
@@ -200,16 +201,20 @@ export interface MoveEvidence {
 }
 
 /** A replica whose log directory is not the one to which the broker last wrote it. */
-export type DirectoryEvidence = { readonly partition: string } & (
-  | { readonly kind: 'replaced-directory' }
-  | {
-      readonly kind: 'restored-directory'
-      readonly dir: string
-      readonly endOffset: number
-      /** True if no other replica is known to have all committed records. */
-      readonly isOnlyEligible: boolean
-    }
-)
+export type DirectoryEvidence =
+  | { readonly kind: 'replaced-directory'; readonly partition: string; readonly directoryId?: Uuid }
+  | RestoredDirectoryEvidence
+
+export interface RestoredDirectoryEvidence {
+  readonly kind: 'restored-directory'
+  readonly partition: string
+  readonly dir: string
+  readonly endOffset: number
+  /** True if no other replica is known to have all committed records. */
+  readonly isOnlyEligible: boolean
+  /** True if another disk has held the only replica meanwhile, without this log's records. */
+  readonly hadSoleSuccessor?: boolean
+}
 
 /** A damaged log that was read in full. */
 export interface AssessmentEvidence {

@@ -309,7 +309,7 @@ describe('a node that the controller has seen in a later state', () => {
     await cluster.stop(4)
     await restore()
     await clock.drive(cluster.start(4))
-    expect(await losses()).toEqual(['orders 1'])
+    expect(await losses()).toEqual(['orders 1', 'orders 0'])
   })
 
   it('reports nothing that another replica restores', async () => {

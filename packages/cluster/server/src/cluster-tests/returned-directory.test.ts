@@ -3,6 +3,8 @@ import { checkHealth, reportedLosses } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
+const ALL_LOST = { ranges: [{ from: 0, to: null }] }
+
 /** Broker 1 has run without /second, which holds `orders-1` with the record "before". */
 async function withoutDirectory(replicas: number[], end: 'stop' | 'kill' = 'stop') {
   const roles = new Map<number, Roles>([[9, 'controller'], ...replicas.map((id) => [id, 'broker'] as const)])
@@ -29,7 +31,7 @@ async function withoutDirectory(replicas: number[], end: 'stop' | 'kill' = 'stop
     write,
     restartWith,
     recreate: () => clock.drive(admin().topics.delete('orders')).then(create),
-    losses: async () => reportedLosses(await clock.drive(admin().cluster.logDirectories())).map(({ ranges }) => ranges),
+    losses: async () => reportedLosses(await clock.drive(admin().cluster.logDirectories())),
     health() {
       const kafka = cluster.client()
       return clock.drive(checkHealth(kafka.engine, kafka.admin()))
@@ -55,9 +57,9 @@ it.for(['stop', 'kill'] as const)('deletes the outdated copy of a replicated par
 
 it.for(['stop', 'kill'] as const)('returns to the records of a sole replica after a %s', async (end) => {
   const t = await withoutDirectory([1], end)
-  expect(await t.losses()).toEqual([[{ from: 0, to: null }]])
+  expect(await t.losses()).toMatchObject([ALL_LOST])
   await t.restartWith('/kafka,/second')
-  expect(await t.losses()).toEqual([[{ from: 1, to: null }]])
+  expect(await t.health()).toEqual([])
   expect(await t.write('after')).toMatchObject({ offset: 1 })
   await t.restartWith('/kafka,/second')
   expect(await t.stored()).toEqual([['before', 'after'], []])
@@ -67,7 +69,9 @@ it.for(['stop', 'kill'] as const)('keeps both histories of a sole replica after 
   const t = await withoutDirectory([1], end)
   await t.write('after')
   await t.restartWith('/kafka,/second')
-  expect(await t.losses()).toEqual([[{ from: 0, to: null }]])
+  expect(await t.losses()).toMatchObject([
+    { ...ALL_LOST, reason: expect.stringContaining('is kept in /second') as string },
+  ])
   expect(await t.stored()).toEqual([['after'], ['before']])
 })
 

@@ -38,6 +38,7 @@ export async function reportRestoredDirs(
 ): Promise<void> {
   for (const dir of logs.dirs.filter((dir) => dir.online && restoredDirs.includes(dir))) {
     const actions: RecoveryAction[] = []
+    const wasReplaced = image.cluster.broker(brokerId)?.directories.includes(dir.directoryId!) === false
     for (const { name, partitions } of image.topics.topicsById.values()) {
       for (const [index, registration] of partitions) {
         if (!registration.replicas.includes(brokerId)) continue
@@ -47,7 +48,8 @@ export async function reportRestoredDirs(
         const partition = `${name}-${index}`
         const endOffset = Math.max(logs.knownEndOffset(name, index), logs.get(name, index)?.endOffset ?? 0)
         const isOnlyEligible = isOnlyEligibleReplica(registration, brokerId)
-        const evidence = { partition, dir: dir.path, endOffset, isOnlyEligible }
+        const hadSoleSuccessor = wasReplaced && registration.replicas.length === 1
+        const evidence = { partition, dir: dir.path, endOffset, isOnlyEligible, hadSoleSuccessor }
         pushAll(actions, decideRecovery({ ...evidence, kind: 'restored-directory' }))
       }
     }
