@@ -40,7 +40,7 @@ export async function tieredPartition(config: Partial<LogConfig> = {}): Promise<
   }
   await clock.runFor(1000)
   const bucket = new SimBucket()
-  const store = new SegmentStore(bucket.connect(clock), settings, { check: async () => {} })
+  const store = new SegmentStore(bucket.connect(clock), settings, { check: async () => {}, problem: null })
   const metrics = new TieringMetrics(new MetricRegistry(), () => [])
   return { clock, bucket, partition, log, segments: new RemoteSegments(), settings, store, metrics }
 }

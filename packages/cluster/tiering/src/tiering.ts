@@ -27,7 +27,7 @@ import { StraySegments } from './write/stray-segments.ts'
 import { segmentsToUpload, Uploads } from './write/uploads.ts'
 
 const CONCURRENT_RETENTION = 4
-/** How often a broker with a failing partition asks whether the store is back. */
+/** How often a broker with a failing partition asks if the store is back, and how soon a new leader checks it. */
 const PROBE_INTERVAL_MS = 1000
 
 export interface TieringOptions {
@@ -52,7 +52,10 @@ export class Tiering {
   readonly #uploads = new WeakMap<Partition, Uploads>()
   /** Separate queues, so that a hanging object store does not block retention. */
   readonly #jobs: Readonly<
-    Record<'retention' | 'verification' | 'upload' | 'marking' | 'deletion' | 'reconciliation' | 'identity', JobQueue>
+    Record<
+      'retention' | 'verification' | 'upload' | 'marking' | 'deletion' | 'reconciliation' | 'identity' | 'listing',
+      JobQueue
+    >
   >
   /** The replicas of this broker that are tiered, or have been. */
   #partitions: Partition[] = []
@@ -87,6 +90,7 @@ export class Tiering {
       upload: jobs('segments cannot be uploaded to the object store. They stay on the disk until they are', () =>
         dynamicNumber(broker, 'remote.log.manager.copier.thread.pool.size'),
       ),
+      listing: jobs('the remote segments of a partition cannot all be found', () => CONCURRENT_RETENTION),
       identity: jobs('the object store cannot be identified; trying again', () => 1),
       marking: jobs('the segments of a deleted topic cannot be marked; trying again', () => CONCURRENT_RETENTION),
       deletion: jobs('segments cannot be deleted in the object store; trying again', () =>
@@ -98,6 +102,7 @@ export class Tiering {
     this.#timers = [
       scheduler.every('tiered storage', intervalMs, () => this.#runTasks()),
       scheduler.every('object store probe', PROBE_INTERVAL_MS, () => this.#probeStore()),
+      scheduler.every('segments of new leaders', PROBE_INTERVAL_MS, () => this.#checkNewLeaders()),
     ]
   }
 
@@ -165,6 +170,20 @@ export class Tiering {
     })
   }
 
+  /** Does not wait for the regular interval, because operators consult the health right after a restart. */
+  #checkNewLeaders(): void {
+    for (const partition of this.#partitions) {
+      const { log } = partition
+      if (log?.remote == null || !log.isTiered || !remoteLogOf(partition).missing.isNewLeader) continue
+      if (log.state !== 'corrupt' && this.#context.topic.isLoaded(partition)) this.#checkSegments(partition)
+    }
+  }
+
+  #checkSegments(partition: Partition): void {
+    const { missing } = remoteLogOf(partition)
+    if (missing.isCheckDue) this.#jobs.listing.add(partition.name, () => missing.check())
+  }
+
   #runTasks(): void {
     const context = this.#context
     const { broker, topic } = context
@@ -173,6 +192,7 @@ export class Tiering {
     if (this.#identity.id === undefined && topic.isFirstLeader) {
       this.#jobs.identity.add('marker', () => markStore(context, this.#identity))
     }
+    if (this.#partitions.length > 0) this.#jobs.identity.add('check', () => this.#identity.check())
     for (const partition of this.#partitions.filter(
       (partition) => topic.isLoaded(partition) && partition.log!.state !== 'corrupt',
     )) {
@@ -217,7 +237,7 @@ export class Tiering {
         remote.verifier.verifyNext((segment) => repairSegment(this.#context, this.#quota, partition, segment)),
       )
     }
-    if (remote.isOldestCheckDue) this.#jobs.verification.add(`${key} (oldest)`, () => remote.checkOldestSegments())
+    this.#checkSegments(partition)
     if (remote.isRecheckDue) this.#jobs.verification.add(`${key} (unreadable)`, () => remote.recheckLost())
   }
 

@@ -136,7 +136,7 @@ it('a new leader reports its missing oldest objects before anyone reads them, wi
   const t = await TieredCluster.start()
   const written = await t.write(2)
   await t.allRemote()
-  const oldest = [...t.bucket.objects.keys()]
+  const oldest = t.keys('')
   written.push(...(await t.write(1)))
   await t.allRemote()
   await t.cluster.stop(1)

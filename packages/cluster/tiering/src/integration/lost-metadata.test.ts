@@ -101,7 +101,9 @@ describe('after a loss of segment metadata', () => {
     t.bucket.calls.list = 0
     await t.restart(1)
     expect(await t.read()).toEqual(written)
-    expect(t.bucket.calls.list).toBe(0)
+    await t.pass(2000)
+    // Only the new leader's check of its segments.
+    expect(t.bucket.calls.list).toBe(1)
   })
 
   it.for(['restore', 'trim'])('fails reads of a segment with an invalid manifest, until a %s', async (remedy) => {

@@ -69,11 +69,10 @@ it('reads ranges of large segments, reads ahead, and downloads nothing twice for
   const written = await t.write(3, 900_000)
   await t.allRemote()
   expect(await t.read()).toEqual(written)
-  const { get } = t.bucket.calls
   // Each segment has a manifest, an index and two chunks.
-  expect(get).toBe(12)
+  expect(t.downloads).toBe(12)
   expect(await t.read()).toEqual(written)
-  expect(t.bucket.calls.get).toBe(get)
+  expect(t.downloads).toBe(12)
 })
 
 it('serves producers and new records while the store hangs, and keeps what it could not upload', async () => {

@@ -27,13 +27,13 @@ it.for([false, true])(
     const producers = await t.run(t.admin.transactions.producers(AT))
     const epochs = written.map((_, offset) => t.log().epochForOffset(offset))
 
-    t.bucket.calls.get = 0
+    t.downloads = 0
     await t.run(t.admin.replicas.reassign({ ...AT, replicas: [2] }))
     await t.cluster.until(() => t.cluster.leaderOf(AT.topic) === 2)
     await t.pass(500)
     expect(t.log(2).localStartOffset).toBe(skips ? 19 : 13)
-    // A manifest and two indexes, and the new leader's check of the oldest manifest.
-    expect(t.bucket.calls.get).toBe(4)
+    // A manifest and two indexes.
+    expect(t.downloads).toBe(3)
     expect(written.map((_, offset) => t.log().epochForOffset(offset))).toEqual(epochs)
     expect(await t.run(t.admin.transactions.producers(AT))).toEqual(producers)
     await t.restart(2)

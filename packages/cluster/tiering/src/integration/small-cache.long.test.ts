@@ -26,7 +26,7 @@ async function wide(partitions: number, count: number, size: number): Promise<Ti
   await t.run(t.admin.configs.change({ type: 'topic', name: 'wide' }, { set }))
   await t.cluster.until(() => replicas.every(({ log }) => log!.localStartOffset === 2 * count))
   // The tests count the downloads for readers, not those that have verified the uploads.
-  t.bucket.calls.get = 0
+  t.downloads = 0
   t.bucket.latencyMs = () => 20
   return t
 }
@@ -38,7 +38,7 @@ async function consume(t: TieredCluster, count: number, mostDownloads: number): 
   void (async () => {
     for await (const { partition } of consumer) seen.push(partition)
   })()
-  await t.cluster.until(() => seen.length === count || t.bucket.calls.get > mostDownloads)
+  await t.cluster.until(() => seen.length === count || t.downloads > mostDownloads)
   return seen
 }
 
@@ -66,7 +66,7 @@ it('reports a read that needs more than the cache, and does not download it for 
   const t = await wide(1, 3, 8 * MIB - 1000)
   const read = fetchBatches(t.kafka.engine, { topic: 'wide', partition: 0 }, 4, MIB).then(({ bytes }) => bytes.length)
   await expect(t.run(read)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
-  expect(t.bucket.calls.get).toBeLessThan(20)
+  expect(t.downloads).toBeLessThan(20)
 })
 
 it('serves other partitions after a consumer abandons the admitted ones', async () => {
@@ -85,5 +85,5 @@ it('admits a single-partition fetch immediately, because a backup pipelines seve
     await t.run(fetchBatches(t.kafka.engine, { topic: 'wide', partition }, 0, 1))
   }
   // Each read that finds nothing has begun a download.
-  expect(tryRead.mock.results.filter(({ value }) => value === null)).toHaveLength(t.bucket.calls.get)
+  expect(tryRead.mock.results.filter(({ value }) => value === null)).toHaveLength(t.downloads)
 })

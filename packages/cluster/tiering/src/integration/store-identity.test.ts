@@ -1,5 +1,6 @@
 /** An empty bucket stands for the mount point of a volume that is not mounted. */
 import { REMOTE_STORE_ID_CONFIG } from '@ottla/base/system-topics'
+import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { AT, isMarker, TieredCluster } from './tiered.test-support.ts'
 
@@ -15,9 +16,49 @@ function unmount({ bucket: { objects } }: TieredCluster): () => void {
   }
 }
 
-async function details(t: TieredCluster): Promise<string> {
-  return (await t.problems()).map((problem) => problem.details).join('\n')
-}
+it('reports an idle volume that is unmounted, with one request per broker and interval', async () => {
+  const t = await TieredCluster.start()
+  const configs = { 'remote.storage.enable': 'true' }
+  await t.run(t.admin.topics.create({ name: 'other', assignments: [[1], [1], [1]], configs }))
+  await t.pass(3000)
+  t.bucket.calls.get = 0
+  await t.pass(5000)
+  expect(t.bucket.calls.get).toBe(10)
+  const mount = unmount(t)
+  await t.pass(600)
+  expect(await t.details()).toContain('lacks the marker')
+  mount()
+  await t.pass(600)
+  expect(await t.problems()).toEqual([])
+})
+
+it('does not take a failed request for a missing marker', async () => {
+  const t = await TieredCluster.start()
+  await t.pass(3000)
+  let failures = 0
+  t.bucket.fault = () => (failures++ === 0 ? 'fail' : undefined)
+  await t.cluster.until(() => failures > 0)
+  await t.pass(10)
+  expect(await t.problems()).toEqual([])
+})
+
+it('names the mount instead of a trim after a restart without the volume, and lets consumers wait', async () => {
+  const t = await TieredCluster.start()
+  const written = await t.write(2)
+  await t.allRemote()
+  const mount = unmount(t)
+  await t.restart(1)
+  await t.pass(5000)
+  expect(await t.details()).not.toContain('trim')
+  await expect(t.run(t.log().remote!.read(0, 1024))).rejects.toMatchObject({
+    errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+    message: expect.stringContaining('Mount the volume'),
+  })
+  expect(await t.details()).toMatch(/lacks the marker.*Mount the volume/)
+  mount()
+  await t.pass(2500)
+  expect([await t.problems(), await t.read()]).toEqual([[], written])
+})
 
 it.for(['before', 'during'])('keeps the first segment if the volume is unmounted %s its upload', async (when) => {
   const t = await TieredCluster.start()
@@ -30,7 +71,7 @@ it.for(['before', 'during'])('keeps the first segment if the volume is unmounted
   const written = await t.write(1)
   await t.pass(20_000)
   expect(t.log().localStartOffset).toBe(0)
-  expect(await details(t)).toContain('Mount the volume')
+  expect(await t.details()).toContain('Mount the volume')
   mount!()
   await t.allRemote()
   expect([await t.read(), await t.problems()]).toEqual([written, []])
@@ -42,7 +83,7 @@ it('uses another location once it has the marker that the alarm names', async ()
   unmount(t)
   const written = await t.write(1)
   await t.pass(3000)
-  t.bucket.objects.set(/the marker (\S+)\./.exec(await details(t))![1]!, Buffer.alloc(0))
+  t.bucket.objects.set(/the marker (\S+)\./.exec(await t.details())![1]!, Buffer.alloc(0))
   await t.allRemote()
   expect([await t.read(), await t.problems()]).toEqual([written, []])
 })
@@ -89,7 +130,7 @@ it.for(['returns', 'is given up'])('waits without logs, metadata and volume, unt
   const writing = t.producer.send(AT.topic, { value: 'later' })
   await t.pass(30_000)
   expect(t.log().endOffset).toBe(0)
-  expect(await details(t)).toContain('Mount or restore')
+  expect(await t.details()).toContain('Mount or restore')
   if (outcome === 'returns') {
     mount()
   } else {
@@ -108,7 +149,7 @@ it.for(['upload', 'read'])('the alarm of a failed %s ends within seconds of the 
   await t.pass(150_000)
   const mount = unmount(t)
   if (what === 'upload') await t.write(1)
-  else await expect(t.read()).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })
+  else await expect(t.run(t.log().remote!.read(0, 1024))).rejects.toThrow('lacks the marker')
   await t.cluster.until(() => t.log().remote!.problem !== null)
   await t.pass(5000)
   expect(await t.problems()).toHaveLength(1)

@@ -24,11 +24,17 @@ export class TieredCluster {
   readonly kafka: Kafka
   readonly admin: Admin
   readonly producer: Producer
+  /** The reads of segments' objects, without those of the marker. Injecting a fault stops the count. */
+  downloads = 0
   #count = 0
 
   private constructor(cluster: SimCluster) {
     this.cluster = cluster
     this.bucket = cluster.bucket
+    this.bucket.fault = (operation, key) => {
+      if (operation === 'get' && !isMarker(key)) this.downloads++
+      return undefined
+    }
     this.kafka = cluster.client()
     this.admin = this.kafka.admin()
     this.producer = this.kafka.producer()
@@ -85,7 +91,7 @@ export class TieredCluster {
   /** Waits until the leader has no record on its disk. Downloads are counted from then on. */
   async allRemote(): Promise<void> {
     await this.cluster.until(() => this.log().localStartOffset === this.log().endOffset)
-    this.bucket.calls.get = 0
+    this.downloads = 0
   }
 
   log(broker: number = this.cluster.leaderOf(AT.topic)): PartitionLog {
@@ -115,6 +121,10 @@ export class TieredCluster {
 
   problems(): ReturnType<typeof checkHealth> {
     return this.run(checkHealth(this.kafka.engine, this.admin))
+  }
+
+  async details(): Promise<string> {
+    return (await this.problems()).map((problem) => problem.details).join('\n')
   }
 
   metric(name: string, broker: number = this.cluster.leaderOf(AT.topic)): number | undefined {

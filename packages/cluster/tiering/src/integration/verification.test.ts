@@ -124,7 +124,7 @@ it('a share consumer reports a missing remote segment', async () => {
   const t = await TieredCluster.start({ properties: { 'share.coordinator.state.topic.num.partitions': '1' } })
   await t.write(1)
   await t.allRemote()
-  t.bucket.objects.clear()
+  for (const key of t.keys('')) t.bucket.objects.delete(key)
   await t.run(t.admin.configs.change({ type: 'group', name: 'g' }, { set: { 'share.auto.offset.reset': 'earliest' } }))
   const running = t.kafka.shareConsumer({ groupId: 'g', topics: [AT.topic] }).run(() => {})
   await expect(t.run(running)).rejects.toMatchObject({ code: 'CORRUPT_MESSAGE' })

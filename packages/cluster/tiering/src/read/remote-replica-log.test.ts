@@ -20,6 +20,7 @@ async function setUp(append: (log: PartitionLog) => void = () => {}) {
   await uploadAll(fixture)
   const { clock, log, partition, segments, settings } = fixture
   const broker = {
+    id: 1,
     clock,
     metrics: new MetricRegistry(),
     config: { number: () => LIMIT },

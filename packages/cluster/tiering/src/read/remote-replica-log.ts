@@ -20,6 +20,7 @@ import { isLostObject } from '../store/segment-store.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import { CopyVerifier } from './copy-verifier.ts'
 import type { DownloadCache, Steps } from './download-cache.ts'
+import { MissingSegments } from './missing-segments.ts'
 import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
 const PREFETCH_CHUNKS = 4
@@ -27,13 +28,14 @@ const PREFETCH_CHUNKS = 4
 const LOG_INTERVAL_MS = 60_000
 
 interface RemoteLogContext extends ReaderContext {
-  readonly broker: Pick<TieringBroker, 'clock' | 'fetchPurgatory' | 'shares'>
+  readonly broker: Pick<TieringBroker, 'clock' | 'fetchPurgatory' | 'id' | 'shares'>
   readonly logger: Logger
   readonly topic: Pick<TieringContext['topic'], 'catchUp' | 'isLoaded' | 'segments'>
 }
 
 export class RemoteReplicaLog implements RemoteLog {
   readonly verifier: CopyVerifier
+  readonly missing: MissingSegments
   /** The reason why the leader's last upload has failed. */
   uploadProblem: string | null = null
   readonly #context: RemoteLogContext
@@ -48,13 +50,7 @@ export class RemoteReplicaLog implements RemoteLog {
   /** True if the store has no segments for `#gaps` either. */
   #areGapsLost = false
   /** The last fetch that found an object missing or damaged, until that offset is read or deleted. */
-  #lost: {
-    readonly offset: number
-    readonly maxBytes: number
-    readonly message: string
-    readonly end?: number
-  } | null = null
-  #oldestCheckedInEpoch = -1
+  #lost: { readonly offset: number; readonly maxBytes: number; readonly message: string } | null = null
 
   constructor(
     context: RemoteLogContext,
@@ -69,6 +65,7 @@ export class RemoteReplicaLog implements RemoteLog {
     this.#log = partition.log!
     this.#segments = context.topic.segments.of(partition)
     this.verifier = new CopyVerifier(context.store, this.#log, this.#segments)
+    this.missing = new MissingSegments(context, partition)
   }
 
   get problem(): string | null {
@@ -77,17 +74,15 @@ export class RemoteReplicaLog implements RemoteLog {
       return 'the topic is not tiered, but has remote segments. If its config was lost, set remote.storage.enable=true instead of accepting a loss, and local.retention.ms=1 until the records are readable'
     }
     if (!this.#log.isTiered || this.#log.state === 'corrupt') return null
-    if (this.#partition.awaitsRemoteLog && this.#partition.lacksRemoteObjects) {
-      return `the log has lost records, and ${this.#context.store.urlOf(this.#partition)} lacks its segments. Mount or restore them. Accepting the loss gives them up for good`
-    }
-    if (this.#partition.awaitsRemoteLog) {
-      return 'the log has lost records, and is unavailable until the object store and the metadata of its segments can be read'
-    }
-    if (this.#gaps.length > 0) return this.#describeGaps()
+    if (this.#partition.awaitsRemoteLog) return this.#describeLostLog()
+    // In the wrong store, intact objects seem lost, so no advice to discard them may come first.
+    const problem =
+      this.#context.store.identity.problem ?? (this.#gaps.length > 0 ? this.#describeGaps() : this.missing.problem)
+    if (problem !== null) return problem
     if (this.#lost !== null && this.#lost.offset >= this.#log.logStartOffset) {
       const { offset, message } = this.#lost
       const { topic, index } = this.#partition
-      const end = this.#lost.end ?? spanFrom(this.#log, this.#segments, offset)?.to ?? offset + 1
+      const end = spanFrom(this.#log, this.#segments, offset)?.to ?? offset + 1
       return `offset ${offset} cannot be read from the object store: ${message}. Restore the objects, or discard them and all earlier records with: ottla topic trim ${topic} -p ${index} --before ${end}`
     }
     if (this.uploadProblem !== null && this.#partition.isLeader) {
@@ -99,11 +94,21 @@ export class RemoteReplicaLog implements RemoteLog {
     return this.verifier.problem
   }
 
+  #describeLostLog(): string {
+    const { store } = this.#context
+    if (!this.#partition.lacksRemoteObjects) {
+      return 'the log has lost records, and is unavailable until the object store and the metadata of its segments can be read'
+    }
+    const problem = `the log has lost records, and ${store.urlOf(this.#partition)} lacks its segments. Mount or restore them. Accepting the loss gives them up for good`
+    return store.identity.problem === null ? problem : `${problem}. ${store.identity.problem}`
+  }
+
   /** True if `problem` may name a failure that the return of the store would end. */
   get isFailing(): boolean {
     const hasUploadFailed = this.uploadProblem !== null && this.#partition.isLeader
     const isUnreadable = this.#lost !== null || this.#gaps.length > 0 || this.verifier.problem !== null
-    return hasUploadFailed || isUnreadable || this.#partition.awaitsRemoteLog
+    const isIncomplete = this.missing.hasAny || this.#context.store.identity.problem !== null
+    return hasUploadFailed || isUnreadable || isIncomplete || this.#partition.awaitsRemoteLog
   }
 
   /** True if `checkGaps` has anything to examine or to withdraw. */
@@ -141,28 +146,6 @@ export class RemoteReplicaLog implements RemoteLog {
     return this.#segments.all.some(
       ({ state, epochs }) => state === SegmentState.COPY_FINISHED && epochs.every(({ epoch }) => epoch < firstEpoch),
     )
-  }
-
-  get isOldestCheckDue(): boolean {
-    return this.#partition.isLeader && this.#oldestCheckedInEpoch !== this.#partition.leaderEpoch
-  }
-
-  /** A restored cluster and a bucket's expiry rule both lack the oldest objects, which consumers seldom read. */
-  async checkOldestSegments(): Promise<void> {
-    const { leaderEpoch } = this.#partition
-    const missing: Span[] = []
-    for (const span of remoteSpans(this.#log, this.#segments, this.#log.logStartOffset)) {
-      if (await this.#context.store.has(span.segment)) break
-      missing.push(span)
-    }
-    this.#oldestCheckedInEpoch = leaderEpoch
-    if (missing.length === 0) return
-    this.#lost = {
-      offset: missing[0]!.from,
-      end: missing.at(-1)!.to,
-      maxBytes: 1,
-      message: 'its segment is missing. Check the bucket and the prefix',
-    }
   }
 
   /** Retries the read that has failed, so that a restored object is noticed even if no client reads it. */
@@ -209,7 +192,7 @@ export class RemoteReplicaLog implements RemoteLog {
     } catch (error) {
       admission.onServed(true)
       const { errorCode, message } = this.#reportFailure(error)
-      if (isLostObject(error) && request.offset >= (this.#lost?.end ?? 0)) {
+      if (isLostObject(error)) {
         this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
       }
       return { records: emptyReadResult(request.offset, errorCode), aborted: [] }

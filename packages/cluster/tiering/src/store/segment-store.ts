@@ -31,13 +31,13 @@ export function isLostObject(error: unknown): boolean {
 
 export class SegmentStore {
   /** An empty mount point accepts every write and deletion, and lists nothing, so those calls check this first. */
-  readonly identity: Pick<StoreIdentity, 'check'>
+  readonly identity: Pick<StoreIdentity, 'check' | 'problem'>
   readonly #store: ObjectStore
   readonly #settings: TieringSettings
   /** Where `verify` last found an invalid batch. Retries look there first, instead of downloading everything again. */
   readonly #damagedPositions = new WeakMap<RemoteSegment, number>()
 
-  constructor(store: ObjectStore, settings: TieringSettings, identity: Pick<StoreIdentity, 'check'>) {
+  constructor(store: ObjectStore, settings: TieringSettings, identity: Pick<StoreIdentity, 'check' | 'problem'>) {
     this.identity = identity
     this.#store = store
     this.#settings = settings
@@ -65,12 +65,44 @@ export class SegmentStore {
       const id = manifestIdOf(key)
       if (id === null || !isWanted(id)) continue
       try {
-        const segment = segmentOfManifest(await this.#store.get(key), partition, id)
+        const segment = segmentOfManifest(await this.#get(key), partition, id)
         if (key === `${this.#keyOf(segment)}.rsm-manifest`) yield segment
       } catch (error) {
         if (!isLostObject(error)) throw error
       }
     }
+  }
+
+  /**
+   * The segments with a missing object or a short `.log`, each with the reason. A listing finds them, and a direct
+   * request confirms each one that is not `known` yet.
+   */
+  async findMissing(
+    segments: readonly RemoteSegment[],
+    known: ReadonlyMap<RemoteSegment, string>,
+  ): Promise<Map<RemoteSegment, string>> {
+    const folders = new Set<string>()
+    const sizes = new Map<string, number>()
+    const reasons = new Map<RemoteSegment, string>()
+    for (const segment of segments) {
+      try {
+        const key = this.#keyOf(segment)
+        // Aiven's plug-in can record a different prefix for each segment.
+        const folder = key.slice(0, key.lastIndexOf('/') + 1)
+        if (!folders.has(folder)) for await (const each of this.#store.list(folder)) sizes.set(each.key, each.size)
+        folders.add(folder)
+        const minSizes = { '.rsm-manifest': 1, '.indexes': 1, '.log': segment.size }
+        for (const [suffix, size] of Object.entries(minSizes)) {
+          if ((sizes.get(key + suffix) ?? 0) >= size) continue
+          if (known.has(segment)) reasons.set(segment, known.get(segment)!)
+          else await this.#get(key + suffix, { position: size - 1, length: 1 })
+        }
+      } catch (error) {
+        if (!isLostObject(error)) throw error
+        reasons.set(segment, (error as Error).message)
+      }
+    }
+    return reasons
   }
 
   /** The manifest is the last object, so a segment with a manifest is complete. */
@@ -93,7 +125,7 @@ export class SegmentStore {
 
   async has(segment: RemoteSegment): Promise<boolean> {
     try {
-      await this.#store.get(`${this.#keyOf(segment)}.rsm-manifest`)
+      await this.#get(`${this.#keyOf(segment)}.rsm-manifest`)
       return true
     } catch (error) {
       if (error instanceof ObjectStoreError && error.code === 'missing') return false
@@ -102,7 +134,7 @@ export class SegmentStore {
   }
 
   async manifest(segment: RemoteSegment): Promise<Manifest> {
-    return parseManifest(await this.#store.get(`${this.#keyOf(segment)}.rsm-manifest`), segment)
+    return parseManifest(await this.#get(`${this.#keyOf(segment)}.rsm-manifest`), segment)
   }
 
   /** Empty if the segment does not have the index. */
@@ -110,9 +142,9 @@ export class SegmentStore {
     const range = manifest[name]
     const key = `${this.#keyOf(segment)}.indexes`
     if (range === null) return Buffer.alloc(0)
-    if (!hasChecksums(manifest)) return range.length === 0 ? Buffer.alloc(0) : await this.#store.get(key, range)
+    if (!hasChecksums(manifest)) return range.length === 0 ? Buffer.alloc(0) : await this.#get(key, range)
     const withChecksum = { position: range.position - CHECKSUM_BYTES, length: range.length + CHECKSUM_BYTES }
-    const index = verifyIndex(await this.#store.get(key, withChecksum))
+    const index = verifyIndex(await this.#get(key, withChecksum))
     if (index === null) throw new BadObjectError(`checksum mismatch in the ${name} index of ${key}`)
     return index
   }
@@ -133,7 +165,7 @@ export class SegmentStore {
   }
 
   async records(segment: RemoteSegment, range: ByteRange): Promise<Buffer> {
-    return await this.#store.get(`${this.#keyOf(segment)}.log`, range)
+    return await this.#get(`${this.#keyOf(segment)}.log`, range)
   }
 
   async delete(segment: RemoteSegment): Promise<void> {
@@ -144,6 +176,16 @@ export class SegmentStore {
 
   close(): void {
     this.#store.close()
+  }
+
+  /** An object counts as missing only in the cluster's own store. Anywhere else, this rejects with WrongStoreError. */
+  async #get(key: string, range?: ByteRange): Promise<Buffer> {
+    try {
+      return await this.#store.get(key, range)
+    } catch (error) {
+      if (error instanceof ObjectStoreError && error.code === 'missing') await this.identity.check()
+      throw error
+    }
   }
 
   #keyOf(segment: RemoteSegment): string {

@@ -20,6 +20,7 @@ export class StoreIdentity {
   readonly #keyPrefix: string
   /** Retries reuse the id, so that they leave no further markers. */
   #proposedId: string | null = null
+  #problem: string | null = null
 
   constructor(broker: IdentityBroker, store: ObjectStore, keyPrefix: string) {
     this.#broker = broker
@@ -32,18 +33,21 @@ export class StoreIdentity {
     return this.#broker.metadata.image.configs.of(ConfigResourceType.BROKER, '').get(REMOTE_STORE_ID_CONFIG)
   }
 
+  /** Set while the store's last response was that the marker is missing. A failed request changes nothing. */
+  get problem(): string | null {
+    return this.#problem
+  }
+
   /** Rejects with WrongStoreError if the store lacks the recorded marker, or with ObjectStoreError. */
   async check(): Promise<void> {
     const { id } = this
-    if (id === undefined) return
-    const key = this.#keyOf(id)
     try {
-      await this.#store.get(key)
+      if (id !== undefined) await this.#store.get(this.#keyOf(id))
+      this.#problem = null
     } catch (error) {
       if (!(error instanceof ObjectStoreError && error.code === 'missing')) throw error
-      throw new WrongStoreError(
-        `${this.#store.url} is not this cluster's store, because it lacks the marker ${key}. Mount the volume, correct the bucket and the prefix, or copy all objects here. To use this location anyway, create the marker as an empty file`,
-      )
+      this.#problem = `${this.#store.url} is not this cluster's store, because it lacks the marker ${this.#keyOf(id!)}. Mount the volume, correct the bucket and the prefix, or copy all objects here. To use this location anyway, create the marker as an empty file`
+      throw new WrongStoreError(this.#problem)
     }
   }
 

@@ -55,6 +55,8 @@ async function findRemoteEnd(
       if (lastEpoch !== undefined && lastEpoch !== log.epochForOffset(endOffset - 1)) continue
       return { ...history, offset, logStartOffset: Math.min(offset, logStartOffset) }
     } catch (error) {
+      const isWrongStore = error instanceof RemoteLogError && error.cause instanceof WrongStoreError
+      if (isWrongStore) partition.lacksRemoteObjects = true
       if (!(error instanceof RemoteLogError && error.errorCode === ErrorCode.CORRUPT_MESSAGE)) throw error
       missing = error
     }

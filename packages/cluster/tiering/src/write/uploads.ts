@@ -73,7 +73,6 @@ export class Uploads {
     const earlier = [...topic.segments.of(this.#partition).finishedAfter(this.#partition.log!.logStartOffset)]
     const last = earlier.at(-1)
     if (last !== undefined && !(await store.has(last)) && !(await store.has(earlier[0]!))) {
-      await store.identity.check()
       const { topic: name, index } = this.#partition
       throw new Error(
         `cannot upload: ${store.url} does not contain the earlier segments of this partition. Set the bucket and the prefix that they were uploaded to, mount their volume, or copy them here. If they are lost, run: ottla topic trim ${name} -p ${index} --before ${last.nextOffset}`,
