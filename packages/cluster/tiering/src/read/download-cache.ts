@@ -19,6 +19,9 @@ export function* awaitDownload<T>(download: Download<T>): Steps<T> {
   return (yield download) as T
 }
 
+/** Fails a fetch as a damaged object does, because no retry can succeed. The object itself is intact. */
+export class CacheTooSmallError extends BadObjectError {}
+
 /** A failed download is not repeated for this time in ms. */
 const RETRY_BACKOFF_MS = 500
 /** The memory overhead of an entry. */
@@ -77,7 +80,7 @@ export class DownloadCache {
       keys.add(step.value.key)
       // The last download would keep evicting the first.
       if (bytes > this.limitBytes) {
-        throw new BadObjectError(
+        throw new CacheTooSmallError(
           `a remote read exceeds the cache size of ${this.limitBytes} bytes. Set ottla.remote.cache.bytes to at least four times the largest batch`,
         )
       }

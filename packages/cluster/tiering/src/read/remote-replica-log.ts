@@ -19,7 +19,7 @@ import { type PartitionSegments, type RemoteSegment, SegmentState } from '../met
 import { isLostObject } from '../store/segment-store.ts'
 import { type AdmissionControl, UNRESTRICTED } from './admission-control.ts'
 import { CopyVerifier } from './copy-verifier.ts'
-import type { DownloadCache, Steps } from './download-cache.ts'
+import { CacheTooSmallError, type DownloadCache, type Steps } from './download-cache.ts'
 import { MissingSegments } from './missing-segments.ts'
 import { CHUNK_BYTES, type ReaderContext, type ReadRequest, SegmentReader } from './segment-reader.ts'
 
@@ -192,7 +192,7 @@ export class RemoteReplicaLog implements RemoteLog {
     } catch (error) {
       admission.onServed(true)
       const { errorCode, message } = this.#reportFailure(error)
-      if (isLostObject(error)) {
+      if (isLostObject(error) && !(error instanceof CacheTooSmallError)) {
         this.#lost = { offset: request.offset, message, maxBytes: request.maxBytes }
       }
       return { records: emptyReadResult(request.offset, errorCode), aborted: [] }
