@@ -39,6 +39,15 @@ export function checkCapturedRow(
   return withoutChangedColumns(row, rowType, columns, source, select)
 }
 
+/** Throws SqlError for the key of a recreated topic, by which rows would merge or lose their identity. */
+export function checkCapturedKey(key: JsonObject, columns: readonly Column[], source: Source): void {
+  const fields = Object.keys(key)
+  if (fields.length === columns.length && fields.every((field) => findByName(columns, field) !== undefined)) return
+  throw new SqlError(
+    `a migration has changed the primary key to (${fields.join(', ')}) since ${source.name} was declared. Drop the declaration and its queries, and create them again`,
+  )
+}
+
 /** Throws BadRecord for a change event in which every column would be null, because its row is nested in `after`. */
 export function refuseChangeEvent(value: JsonObject, columns: readonly Column[]): void {
   const event = isObject(value['payload']) ? value['payload'] : value

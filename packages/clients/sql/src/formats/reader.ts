@@ -17,7 +17,7 @@ import type { RawRecord, RecordReader } from '../run/records.ts'
 import { valueColumnsOf, withoutMasked } from '../run/tagged-columns.ts'
 import { coerce, coerceFields, reportingRounding } from '../types/coerce.ts'
 import { findByName, isNested, type SqlType, widestField } from '../types/type.ts'
-import { checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
+import { checkCapturedKey, checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
 import { describeNonObject, type RowCheck, rowChecksOf } from './inferred-records.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
@@ -259,14 +259,12 @@ function readColumns(
     if (format === 'JSON' && Buffer.isBuffer(value) && isUnwrapped === true && columns[0]!.type.kind === 'STRING') {
       throw new BadRecord(`the ${part} is not UTF-8 text`)
     }
+    if (part === 'key' && isObject(value)) checkKeyFields(value, columns, source)
     if (isUnwrapped === true) return all([part === 'key' ? bareKey(value, columns[0]!) : value])
     if (!isObject(value)) {
       throw new BadRecord(
         format === 'JSON' ? describeNonObject(part, value) : `the ${part} is not an object in the format ${format}`,
       )
-    }
-    if (part === 'key' && source.kind === 'table' && !Object.keys(value).some((name) => findByName(columns, name))) {
-      throw new BadRecord(`the key has no field ${columns[0]!.name}`)
     }
     if (part === 'key' || source.isCaptured !== true) {
       refuseChangeEvent(value, columns)
@@ -279,6 +277,13 @@ function readColumns(
       return row && coerceFields(row, columns, '', unwrap)
     })
   })
+}
+
+function checkKeyFields(key: JsonObject, columns: readonly Column[], source: Source): void {
+  if (source.isCaptured === true) return checkCapturedKey(key, columns, source)
+  if (source.kind !== 'table' || source.key.isUnwrapped === true) return
+  if (Object.keys(key).some((name) => findByName(columns, name))) return
+  throw new BadRecord(`the key has no field ${columns[0]!.name}`)
 }
 
 function hasReplacedBytes(values: readonly Value[], bytes: Buffer): boolean {

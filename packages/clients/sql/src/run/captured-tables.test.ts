@@ -117,6 +117,22 @@ it.for<[string, unknown, Fields, Fields]>([
   expect(await select(`drop table items; ${declare('items')} select count(${column}) from items`)).toEqual(['[2]'])
 })
 
+it.for([
+  ['gains a column', { id: 'int', line: 'int' }, {}],
+  ['moves to another column', { line: 'int' }, { id: 'int' }],
+] as const)('stops reading a table whose primary key %s, until it is declared again', async ([, key, fields]) => {
+  const { kafka, script, table, select } = await setUp()
+  await script.run("set 'ottla.on.bad.record' = 'skip'")
+  await table('items', { id: 'int' }, { line: 'int', n: 'int' })({ id: 1 }, { line: 1, n: 1 })
+  await script.run(declare('items'))
+  await kafka.admin().topics.delete('items')
+  await kafka.admin().topics.create({ name: 'items', partitions: 2 })
+  const write = table('items', key, { ...fields, n: 'int' })
+  for (const line of [1, 2]) await write({ ...('id' in key && { id: 1 }), line }, { id: 1, n: 10 })
+  await expect(select('select sum(n) from items')).rejects.toThrow('a migration has changed the primary key to (')
+  expect(await select(`drop table items; ${declare('items')} select sum(n) from items`)).toEqual(['[20]'])
+})
+
 it('notices a rollback, although the registry reuses the id of the earlier schema', async () => {
   const { script, table, select } = await setUp()
   const write = (column: string) => table('items', { id: 'int' }, { [column]: 'int' })({ id: 1 }, { [column]: 5 })
