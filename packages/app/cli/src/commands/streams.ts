@@ -27,6 +27,7 @@ import { addOutputOptions, type OutputOptions, print, printNote, printRows } fro
 import { Progress } from '../output/progress.ts'
 import { withTopicSuggestions } from '../output/suggest.ts'
 import { type TopicOptions, undeclaredSubject } from '../streams/application-topics.ts'
+import { findTableCopyGroups } from '../streams/table-copy-groups.ts'
 import { printResetPlan } from './group.ts'
 
 interface RebuildOptions extends ClusterOptions, TopicOptions, ConfirmOptions, ImpactOptions {
@@ -207,7 +208,9 @@ async function checkRepeatingGroups(
   const effectOn = (groups: readonly string[]): string =>
     `these consumer groups would process the results again: ${groups.join(', ')}`
   if (allowReprocessing !== true && (!isInexact || yes === true)) {
-    const harmed = isInexact ? await readersOfEvents(kafka, repeatingGroups) : repeatingGroups
+    const copies = await findTableCopyGroups(kafka)
+    const others = repeatingGroups.filter((group) => !copies.includes(group))
+    const harmed = isInexact ? await readersOfEvents(kafka, others) : others
     if (harmed.length > 0) {
       throw new CliError(
         `nothing was changed, because ${effectOn(harmed)}. If they tolerate that, add --allow-reprocessing. Otherwise, compute the results under another application id, with other outputs`,
