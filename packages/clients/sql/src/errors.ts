@@ -21,8 +21,11 @@ export class NotInSampleError extends SqlError {}
 /** A persistent query cannot pass a record, however often it restarts. */
 export class StoppedAtRecordError extends SqlError {}
 
-/** A restore or a failover has stopped a persistent query until it is rebuilt. */
+/** A persistent query is stopped, because its state may not match its input or its text. */
 export class InexactStateError extends SqlError {}
+
+/** A restore or a failover has stopped a persistent query until it is rebuilt. */
+export class RebuildRequiredError extends InexactStateError {}
 
 /** An error whose message already states its position. `at` is null, so that the position is not added twice. */
 export class LocatedSqlError extends SqlError {

@@ -4,8 +4,15 @@ export { type Change, prepareCommand } from './catalog/commands.ts'
 export { type InspectionResult, inspectCatalog, rowsOf } from './catalog/inspect.ts'
 export { migrateCommand } from './catalog/migration.ts'
 export { ambiguousName, type Column, type Encoding, type Format, type Source } from './catalog/source.ts'
-export { storeQuery } from './catalog/stored-query.ts'
-export { InexactStateError, LocatedSqlError, type Loss, SqlError, StoppedAtRecordError } from './errors.ts'
+export { needsRecomputation, storeQuery } from './catalog/stored-query.ts'
+export {
+  InexactStateError,
+  LocatedSqlError,
+  type Loss,
+  RebuildRequiredError,
+  SqlError,
+  StoppedAtRecordError,
+} from './errors.ts'
 export { connectSchema } from './formats/schema-types.ts'
 export { SCHEMA_TYPES } from './formats/schemas.ts'
 export { jsonText, ksqlText } from './functions/json.ts'

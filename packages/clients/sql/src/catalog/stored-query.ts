@@ -99,6 +99,24 @@ async function readStoredQuery(
   return stored.sink.name === sink.name ? { ...stored, id, applicationId, ownsSink } : null
 }
 
+/** True if `query` is a table of captured rows whose state was computed with another text, here or on a mirror. */
+export async function needsRecomputation(query: PersistentQuery, catalog: Catalog, kafka: Kafka): Promise<boolean> {
+  const { applicationId, id, sources, earlierVersions } = query
+  if (!earlierVersions?.length || sources.some(({ kind }) => kind !== 'table')) return false
+  const upstream = new Set(sources)
+  // The iteration also visits the sources that it adds.
+  for (const { name } of upstream) {
+    for (const source of catalog.ownerOf(name)?.sources ?? []) upstream.add(source)
+  }
+  if (![...upstream].some(({ isCaptured }) => isCaptured === true)) return false
+  const stored = v.safeParse(StoredQuerySchema, (await new ManifestStore(kafka, applicationId).read()).query)
+  const current = catalog.queries.get(id)
+  // The stored version lags behind the catalog until a server starts the query, and is ahead of it after a failback.
+  const isStored = stored.success && (current === undefined || supersedes(stored.output, current))
+  const previous = isStored ? stored.output : current
+  return previous !== undefined && !hasSameDefinition(previous, query)
+}
+
 export function hasSameDefinition(left: Version, right: Version): boolean {
   return definitionOf(left.statement) === definitionOf(right.statement)
 }

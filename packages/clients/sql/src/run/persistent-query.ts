@@ -10,7 +10,7 @@ import {
 } from '@ottla/streams'
 import type { PersistentQuery } from '../catalog/catalog.ts'
 import type { Source } from '../catalog/source.ts'
-import { InexactStateError, SqlError, StoppedAtRecordError } from '../errors.ts'
+import { RebuildRequiredError, SqlError, StoppedAtRecordError } from '../errors.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { keyOf } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
@@ -87,7 +87,7 @@ export class RunningQuery {
       await this.streams.run().finally(() => this.#ended.abort())
     } catch (error) {
       await this.close()
-      if (error instanceof StreamsError && error.code === 'INEXACT_STATE') throw new InexactStateError(error.message)
+      if (error instanceof StreamsError && error.code === 'INEXACT_STATE') throw new RebuildRequiredError(error.message)
       if (error instanceof IncompatibleChangeError) {
         const reasons = error.differences.map(({ description }) => description).join('; ')
         const advice = error.differences.some(({ survivesRebuild }) => survivesRebuild)

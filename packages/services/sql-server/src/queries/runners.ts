@@ -3,12 +3,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type Clock, type CpuQuota, coalescedMs, type Logger, type Random, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
+import { ManifestStore } from '@ottla/platform'
 import {
   cleanUp,
   type Environment,
   InexactStateError,
   type Loss,
   type PersistentQuery,
+  RebuildRequiredError,
   RunningQuery,
   StoppedAtRecordError,
   storeQuery,
@@ -24,6 +26,7 @@ const INITIAL_BACKOFF_MS = 1000
 const MAX_BACKOFF_MS = 60_000
 /** For a query that waits for a restore or a rebuild, after which it should start soon. */
 const MAX_HELD_BACKOFF_MS = 3000
+const MANIFEST_TIMEOUT_MS = 2000
 const CLEANUP_BACKOFF_MS = 200
 const STATE_CHECK_INTERVAL_MS = 1000
 const MAX_PROBLEMS = 10
@@ -67,6 +70,8 @@ class Runner {
   error: string | null = null
   /** Whether `error` needs a user's decision, unlike the failure of a broker. */
   needsDecision = false
+  /** Whether `error` is the `inexact` entry of its manifest, which a rebuild removes. */
+  awaitsRebuild = false
   readonly problems: string[]
   readonly losses: Record<Loss, number>
   readonly #options: RunnersOptions
@@ -117,6 +122,7 @@ class Runner {
           logger.log('error', 'a query failed and will be restarted', { query: query.id, reason, delayMs })
         }
         this.error = reason
+        this.awaitsRebuild = error instanceof RebuildRequiredError
         this.needsDecision = isInexact || error instanceof StoppedAtRecordError
         await new Promise<void>((resolve) => {
           const timer = clock.schedule(delayMs, resolve)
@@ -285,6 +291,21 @@ export class Runners {
 
   stateOf(id: string): Readonly<Pick<Runner, 'running' | 'error' | 'problems' | 'losses'>> {
     return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: NO_LOSSES }
+  }
+
+  /** The ids of the queries whose error asks for a rebuild that has been made. They keep it until they catch up. */
+  async findRebuilt(): Promise<Set<string>> {
+    const { kafka } = this.#options.environment()
+    const ids = new Set<string>()
+    for (const [id, { applicationId, error, awaitsRebuild }] of this.#runners) {
+      if (error === null || !awaitsRebuild) continue
+      // The list of queries is needed most during an outage, so the error then stands.
+      const store = new ManifestStore(kafka, applicationId)
+      const entries = await store.read({ totalTimeoutMs: MANIFEST_TIMEOUT_MS }).catch(() => null)
+      if (entries === null) break
+      if (entries.inexact === null && entries.rebuild === null) ids.add(id)
+    }
+    return ids
   }
 
   /** True if a query that writes `topic`, directly or through others, has stopped at a record or awaits a rebuild. */

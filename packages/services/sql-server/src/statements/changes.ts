@@ -22,6 +22,7 @@ import { isSameVersion } from '../queries/runners.ts'
 import { isAuthorOf } from './authors.ts'
 import { type Entry, statusOf } from './command-log.ts'
 import { authorizeReplacement, catalogFor, createShadowedTopicLookup, namesIn, refuseCaseVariant } from './names.ts'
+import { planRecomputation, type Recomputation } from './recomputation.ts'
 import { Rights, topicsOf } from './rights.ts'
 
 const MAX_ATTEMPTS = 10
@@ -39,10 +40,12 @@ export async function executeChange(
     const visible = await catalogFor(namesIn(statement), call, catalog)
     await authorizeReplacement(statement, catalog, call)
     let authorization: Authorization = {}
+    let recomputation = null as Recomputation | null
     const warnings: { message: string }[] = []
     const environment = { ...call.environment, onProblem: (message: string) => void warnings.push({ message }) }
     const command = await prepareCommand(statement, visible, environment, async (draft) => {
       authorization = await authorizeChange(draft, catalog, call)
+      recomputation = await planRecomputation(draft, catalog, call)
     })
     if (command === null) {
       const message =
@@ -58,8 +61,12 @@ export async function executeChange(
     const { author } = call
     const { principal } = call.caller
     const untilRestarted = await watchRestarts(options, queriesRestartedBy(command, catalog))
+    await recomputation?.hold()
     const offset = await log.append({ command, commandId, author, principal, version, ...authorization })
-    if (offset === null) continue
+    if (offset === null) {
+      await recomputation?.release()
+      continue
+    }
     call.onChange(statement.type, commandId)
     if (removes) await completeChange(command, catalog, { ...call, environment })
     if (!(await untilRestarted(limits.clientTimeoutMs))) {
@@ -68,6 +75,7 @@ export async function executeChange(
         'the statement was committed, but timed out waiting for all SQL servers to apply it. Check the result with SHOW QUERIES',
       )
     }
+    if (recomputation !== null) warnings.push({ message: await recomputation.start() })
     return {
       '@type': 'currentStatus',
       commandId,
