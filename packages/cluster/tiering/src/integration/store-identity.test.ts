@@ -52,7 +52,7 @@ it('names the mount instead of a trim after a restart without the volume, and le
   expect(await t.details()).not.toContain('trim')
   await expect(t.run(t.log().remote!.read(0, 1024))).rejects.toMatchObject({
     errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
-    message: expect.stringContaining('Mount the volume'),
+    message: expect.stringContaining('Mount the volume') as string,
   })
   expect(await t.details()).toMatch(/lacks the marker.*Mount the volume/)
   mount()

@@ -89,7 +89,9 @@ export class SegmentStore {
         const key = this.#keyOf(segment)
         // Aiven's plug-in can record a different prefix for each segment.
         const folder = key.slice(0, key.lastIndexOf('/') + 1)
-        if (!folders.has(folder)) for await (const each of this.#store.list(folder)) sizes.set(each.key, each.size)
+        if (!folders.has(folder)) {
+          for await (const each of this.#store.list(folder)) sizes.set(each.key, each.size)
+        }
         folders.add(folder)
         const minSizes = { '.rsm-manifest': 1, '.indexes': 1, '.log': segment.size }
         for (const [suffix, size] of Object.entries(minSizes)) {
