@@ -112,13 +112,9 @@ export class MirroredPipeline extends DeclaredPipeline {
     }
   }
 
-  /** Edits the project file. A replacement is not retroactive, so every row must change after it. */
+  /** Edits the project file. Rows that never change again must follow too. */
   editQueries(): void {
     this.#version++
-  }
-
-  async changeEveryRow(): Promise<void> {
-    await this.source.execute('UPDATE orders SET amount = amount + 1000; UPDATE items SET amount = amount + 1000')
   }
 
   /** Inserts, updates and deletes rows for as long as `work` takes. Most rows stay, so that no fault is overwritten. */
@@ -266,7 +262,6 @@ function withEditedQueries(apply: Incident<MirroredPipeline>): Incident<Mirrored
   return async (pipeline) => {
     pipeline.editQueries()
     await apply(pipeline)
-    await pipeline.changeEveryRow()
   }
 }
 

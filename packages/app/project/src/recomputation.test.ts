@@ -71,6 +71,17 @@ it('recomputes an edited table of captured rows, also if it reads them through a
   await expectRows('large', ['2,40,21'])
 }, 120_000)
 
+it('recomputes `select *` once it is replaced to follow a new column', async () => {
+  await setUp()
+  const all = 'create table everything as select * from sums'
+  await apply(sums('sum(amount) as total'), all)
+  await expectRows('everything', ['1,10', '2,20'])
+  await apply(sums('sum(amount) as total, sum(amount) + 1 as next'), all)
+  await expectRows('sums', ['1,10,11', '2,20,21'])
+  await output('sql', all.replace('create', 'create or replace'))
+  await expectRows('everything', ['1,10,11', '2,20,21'])
+}, 120_000)
+
 it('keeps the state of a table that is replaced by the same text', async () => {
   const { kafka, id } = await setUp()
   const topicIds = async (): Promise<string[]> =>

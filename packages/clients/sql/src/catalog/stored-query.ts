@@ -99,10 +99,12 @@ async function readStoredQuery(
   return stored.sink.name === sink.name ? { ...stored, id, applicationId, ownsSink } : null
 }
 
-/** True if `query` is a table of captured rows whose state was computed with another text, here or on a mirror. */
+/** True if `query` is a table of captured rows whose state was computed with another text or fewer columns, here or on a mirror. */
 export async function needsRecomputation(query: PersistentQuery, catalog: Catalog, kafka: Kafka): Promise<boolean> {
-  const { applicationId, id, sources, earlierVersions } = query
-  if (!earlierVersions?.length || sources.some(({ kind }) => kind !== 'table')) return false
+  const { applicationId, id, sources, sink, earlierVersions = [] } = query
+  const current = catalog.queries.get(id)
+  const isNew = current === undefined && earlierVersions.length === 0
+  if (isNew || sources.some(({ kind }) => kind !== 'table')) return false
   const upstream = new Set(sources)
   // The iteration also visits the sources that it adds.
   for (const { name } of upstream) {
@@ -110,11 +112,12 @@ export async function needsRecomputation(query: PersistentQuery, catalog: Catalo
   }
   if (![...upstream].some(({ isCaptured }) => isCaptured === true)) return false
   const stored = v.safeParse(StoredQuerySchema, (await new ManifestStore(kafka, applicationId).read()).query)
-  const current = catalog.queries.get(id)
   // The stored version lags behind the catalog until a server starts the query, and is ahead of it after a failback.
   const isStored = stored.success && (current === undefined || supersedes(stored.output, current))
   const previous = isStored ? stored.output : current
-  return previous !== undefined && !hasSameDefinition(previous, query)
+  if (previous === undefined) return false
+  // `*` gains columns without any change of the text.
+  return !hasSameDefinition(previous, query) || previous.sink.columns.length < sink.columns.length
 }
 
 export function hasSameDefinition(left: Version, right: Version): boolean {
