@@ -99,7 +99,7 @@ async function readStoredQuery(
   return stored.sink.name === sink.name ? { ...stored, id, applicationId, ownsSink } : null
 }
 
-/** True if `query` is a table of captured rows whose state was computed with another text or fewer columns, here or on a mirror. */
+/** True if `query` is a table of captured rows whose state comes from another text or fewer columns. */
 export async function needsRecomputation(query: PersistentQuery, catalog: Catalog, kafka: Kafka): Promise<boolean> {
   const { applicationId, id, sources, sink, earlierVersions = [] } = query
   const current = catalog.queries.get(id)
