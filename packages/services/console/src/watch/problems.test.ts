@@ -19,7 +19,9 @@ it('the overview reports missing remote segments, once per topic', async () => {
   await kafka.admin().topics.create({ name: 'history', partitions: 2, configs })
   for (const partition of [0, 1]) await kafka.producer().send('history', { partition, value: 'old' })
   await server.clock.advance('2h')
-  for (const name of readdirSync(store)) rmSync(join(store, name), { recursive: true })
+  // Without its marker, the store would count as unmounted, and reads would wait for it.
+  const segments = readdirSync(store).filter((name) => !name.startsWith('ottla-store-'))
+  for (const name of segments) rmSync(join(store, name), { recursive: true })
   for (const partition of [0, 1]) {
     const read = () => fetchBatches(kafka.engine, { topic: 'history', partition }, 0, 1000, { totalTimeoutMs: 30_000 })
     // The error is retriable, so the call times out instead if its deadline passes during an attempt.
