@@ -25,6 +25,8 @@ const REMEDIES: Readonly<Record<Condition, string>> = {
 
 const LEADERLESS_REMEDIES: typeof REMEDIES = {
   ...REMEDIES,
+  rebuilding:
+    'it has lost its log, so start the other brokers. If you removed its directory, put it back into log.dirs. If every copy is gone, see `ottla cluster elect-unclean --dry-run`',
   lagging:
     'it may lack records, so start the other brokers. If they are lost, see `ottla cluster elect-unclean --dry-run`',
 }

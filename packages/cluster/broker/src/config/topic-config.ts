@@ -7,6 +7,8 @@ export interface TopicConfig {
   readonly log: LogConfig
   /** `min.insync.replicas` */
   readonly minInsyncReplicas: number
+  /** `unclean.leader.election.enable` */
+  readonly allowsUncleanElection: boolean
   /** `leader.` and `follower.replication.throttled.replicas`: entries `partition:broker`, or `*` for all. */
   readonly throttledReplicas: { readonly leader: ReadonlySet<string>; readonly follower: ReadonlySet<string> }
   readonly remote: RemoteConfig
@@ -41,6 +43,7 @@ export function topicConfigOf(
       copyLagBytes: lag('remote.copy.lag.bytes', log.localRetentionBytes),
     },
     minInsyncReplicas: Number(values.get('min.insync.replicas')),
+    allowsUncleanElection: isTrue(values.get('unclean.leader.election.enable')),
     throttledReplicas: {
       leader: parseReplicaList(values.get('leader.replication.throttled.replicas')),
       follower: parseReplicaList(values.get('follower.replication.throttled.replicas')),

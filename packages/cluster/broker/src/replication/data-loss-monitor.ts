@@ -82,6 +82,7 @@ export class DataLossMonitor {
     const { id, metadata, replicas } = this.#broker
     const { losses } = replicas.logs
     const directories = metadata.image.cluster.broker(id)?.directories ?? []
+    const mayReturn = !replicas.logs.dirs.some(({ lacksRecoveryPoints }) => lacksRecoveryPoints)
     const names = new Set(Array.from(replicas.all(), ({ name }) => name))
     this.#isRunning = true
     this.#forgetDeletedTopics()
@@ -96,7 +97,7 @@ export class DataLossMonitor {
         hasLostDisk(replica.registration, id, directories)
       ) {
         const directoryId = directoryOf(replica.registration, id)
-        losses.consider({ kind: 'replaced-directory', partition: replica.name, directoryId })
+        losses.consider({ kind: 'replaced-directory', partition: replica.name, directoryId, mayReturn })
       }
       this.check(replica)
     }

@@ -167,7 +167,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     // The leader may have re-added the replica to the ISR before it saw the report in the metadata.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
     const isLostAgain = isIncompleteButElectable && this.#missingAtStartup.has(replica.name)
-    const isCompared = health !== 'incomplete' && awaitsLogComparison(registration)
+    const isCompared = awaitsLogComparison(registration)
     return target !== registeredDirectory || isBackInIsr || isLostAgain || isCompared ? target : null
   }
 
@@ -220,17 +220,21 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 
   #describeReplica(replica: Partition, log: PartitionLog): LocalReplica {
-    const { topic, registration } = replica
-    const { id, metadata } = this.#broker
+    const { topic, name, registration } = replica
+    const { id, metadata, replicas } = this.#broker
+    const { minInsyncReplicas, allowsUncleanElection } = metadata.topicConfig(topic)
     return {
       brokerId: id,
       registration,
       directories: metadata.image.cluster.broker(id)?.directories ?? [],
-      minInsyncReplicas: metadata.topicConfig(topic).minInsyncReplicas,
+      minInsyncReplicas,
       isElrEnabled: metadata.image.features.isElrEnabled,
       logState: replica.isOutdated ? 'outdated' : logStateOf(log),
       isNew: log.endOffset === 0,
-      wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(replica.name),
+      wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(name),
+      awaitsDirectory:
+        !allowsUncleanElection &&
+        replicas.logs.losses.of(name).some(({ status, mayReturn }) => status === 'suspected' && mayReturn),
     }
   }
 

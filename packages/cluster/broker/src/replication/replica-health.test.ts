@@ -23,6 +23,7 @@ function health(partition: Partial<PartitionRegistration>, facts: Partial<LocalR
     logState: 'good',
     isNew: false,
     wasMissing: false,
+    awaitsDirectory: false,
     ...facts,
   })
 }

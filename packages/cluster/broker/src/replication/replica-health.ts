@@ -39,6 +39,8 @@ export interface LocalReplica {
   readonly isNew: boolean
   /** The log should have existed at startup, and did not. */
   readonly wasMissing: boolean
+  /** The directory with the replica's records may return to `log.dirs`, and the topic prefers them to availability. */
+  readonly awaitsDirectory: boolean
 }
 
 export function healthOf(replica: LocalReplica): ReplicaHealth {
@@ -69,7 +71,9 @@ function isIncomplete(replica: LocalReplica): boolean {
   }
   if (leader !== LEADER_NONE) return !isr.includes(brokerId)
   if (hasRejoinedIsr(replica)) return false
-  // If all replicas have lost their records, there is nothing to wait for.
+  if (isNew && replica.awaitsDirectory) return true
+  // If all replicas have lost their records, there is nothing to wait for. If their directories have returned instead,
+  // the last leader has the most.
   const areAllIncomplete = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
   return !(areAllIncomplete && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
 }

@@ -100,6 +100,11 @@ export class DirectoryControl {
     })
   }
 
+  /** 0 if the broker has reported none for the current state of the partition. */
+  reportedEndOffset(partition: PartitionRegistration, brokerId: number): number {
+    return this.#reports.get(partition)?.get(brokerId)?.endOffset ?? 0
+  }
+
   #assign(assignment: Assignment, topicId: Uuid, id: number, reasons: Reasons): number {
     const topic = this.#state.topics.get(topicId)
     if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_ID

@@ -133,9 +133,10 @@ export class ElectionControl {
 
   #electOffline(topic: TopicState, id: number, directory: Uuid): MetadataRecord | null {
     const partition = topic.partitions.get(id)!
-    const broker = partition.replicas.find(
-      (brokerId) => this.#state.isActive(brokerId) && directoryOf(partition, brokerId) === directory,
-    )
+    const endOffsetOf = (brokerId: number): number => this.#directories.reportedEndOffset(partition, brokerId)
+    const [broker] = partition.replicas
+      .filter((brokerId) => this.#state.isActive(brokerId) && directoryOf(partition, brokerId) === directory)
+      .sort((a, b) => endOffsetOf(b) - endOffsetOf(a))
     if (broker === undefined) return null
     const targetDirectories = new Map([[broker, this.#partitions.defaultDirectory(broker)]])
     return this.#partitions.change(topic, id, { election: 'unclean', targetDirectories })

@@ -46,6 +46,8 @@ export interface LossDetails {
   readonly salvage?: SalvagePlan
   /** The id of the missing log directory that last held the replica. */
   readonly lostDirectory?: Uuid | undefined
+  /** True if that directory was only removed. Formatting a new one declares that it is gone for good. */
+  readonly mayReturn?: boolean | undefined
 }
 
 /** The ledger accepts nothing else, and no other module can create one. */
@@ -103,7 +105,8 @@ export function decideRecovery(evidence: Evidence): RecoveryAction[] {
     }
     case 'replaced-directory': {
       const reason = 'the log directory that held the replica was replaced or removed'
-      return [declareLoss('suspected', { partition, ranges: from(0), reason, lostDirectory: evidence.directoryId })]
+      const { directoryId: lostDirectory, mayReturn } = evidence
+      return [declareLoss('suspected', { partition, ranges: from(0), reason, lostDirectory, mayReturn })]
     }
     case 'restored-directory':
       return decideRestoredDirectory(evidence)

@@ -31,7 +31,7 @@ type Copy = FoundLogs['partitions'][number] & { readonly dir: LogDir }
 
 export interface SettledLogs {
   readonly all: FoundLogs[]
-  /** The sole replicas whose returned log has replaced one without records of its own. */
+  /** The returned logs that have replaced one without records of its own. */
   readonly returned: readonly Copy[]
 }
 
@@ -51,17 +51,19 @@ export async function settleDuplicates(context: ManagerContext, all: readonly Fo
   for (const same of duplicates) {
     const current = same.find(isRegistered)!
     const others = same.filter((copy) => copy !== current)
-    // With other replicas, even an empty log is part of their history, which the returned one would contradict.
     const isSole = options.assignmentOf?.(current)?.isSoleReplica === true
-    const prefersReturned = isSole && others.length === 1 && (await includesAllOf(disk, others[0]!, current))
+    const mayReplace = others.length === 1 && (isSole || isAwaited(context, others[0]!))
+    const prefersReturned = mayReplace && (await includesAllOf(disk, others[0]!, current))
     if (prefersReturned) returned.push(others[0]!)
     else pointToCopies(context, current.name, others)
     for (const copy of prefersReturned ? [current] : others) {
       superseded.push(copy)
-      await setAside(context, copy, !isSole || prefersReturned).catch((error: unknown) => {
-        if (!(error instanceof DiskError)) throw error
-        onFailure(copy.dir, error)
-      })
+      await setAside(context, copy, prefersReturned ? others[0]! : current, !isSole || prefersReturned).catch(
+        (error: unknown) => {
+          if (!(error instanceof DiskError)) throw error
+          onFailure(copy.dir, error)
+        },
+      )
     }
   }
   const remaining = all
@@ -83,6 +85,16 @@ function refuse(duplicates: readonly (readonly Copy[])[]): void {
   throw new DuplicateLogError(
     `duplicate partition: ${first[0]!.name} is in ${places}, and the current copy cannot be determined. Compare their records, and move the copy that you do not need out of the log directories${also}`,
   )
+}
+
+/**
+ * True if the replica has neither led nor been in sync since it lost this copy. After that, even an empty log is part
+ * of the partition's history, which the returned one would contradict.
+ */
+function isAwaited({ losses }: ManagerContext, { name, dir }: Copy): boolean {
+  return losses
+    .of(name)
+    .some(({ status, lostDirectory }) => status === 'suspected' && lostDirectory === dir.directoryId)
 }
 
 /** True if `current` has never had a record, except the remote ones of a tiered log that `returned` has too. */
@@ -120,13 +132,18 @@ function pointToCopies({ losses }: ManagerContext, name: string, copies: readonl
 }
 
 /** A stray that `mayBeRedundant` is deleted once its leader shows that it has the records. */
-async function setAside({ options }: ManagerContext, copy: Copy, mayBeRedundant: boolean): Promise<void> {
+async function setAside({ options }: ManagerContext, copy: Copy, kept: Copy, mayBeRedundant: boolean): Promise<void> {
   const { disk, random, logger } = options.world
   const { dir, name, topic, partition } = copy
   const unique = (mayBeRedundant ? MOVED_LABEL : '') + random.bytes(16).toString('hex')
   const path = `${dir.path}/${suffixedDirName(topic, partition, unique, STRAY_DIR_SUFFIX)}`
-  // Suspicions about this copy must not be held against the other one.
-  dir.losses.remove(name, ({ status, salvage }) => status !== 'reported' || salvage !== undefined)
+  // Suspicions about this copy must not be held against the other one. The loss of that one's directory stays
+  // until its log is open, so that the choice is the same after a crash.
+  dir.losses.remove(
+    name,
+    ({ status, salvage, lostDirectory }) =>
+      salvage !== undefined || (status !== 'reported' && lostDirectory !== kept.dir.directoryId),
+  )
   await dir.losses.save()
   await disk.rename(`${dir.path}/${name}`, path)
   await disk.syncDir(dir.path)

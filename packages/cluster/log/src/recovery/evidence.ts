@@ -201,9 +201,15 @@ export interface MoveEvidence {
 }
 
 /** A replica whose log directory is not the one to which the broker last wrote it. */
-export type DirectoryEvidence =
-  | { readonly kind: 'replaced-directory'; readonly partition: string; readonly directoryId?: Uuid }
-  | RestoredDirectoryEvidence
+export type DirectoryEvidence = ReplacedDirectoryEvidence | RestoredDirectoryEvidence
+
+export interface ReplacedDirectoryEvidence {
+  readonly kind: 'replaced-directory'
+  readonly partition: string
+  readonly directoryId?: Uuid
+  /** True if no new directory has taken its place. */
+  readonly mayReturn?: boolean
+}
 
 export interface RestoredDirectoryEvidence {
   readonly kind: 'restored-directory'

@@ -1,6 +1,6 @@
 /** An operator removes a hanging disk from `log.dirs`, and puts it back after the broker has run without it. */
 import { checkHealth, reportedLosses } from '@ottla/platform'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const ALL_LOST = { ranges: [{ from: 0, to: null }] }
@@ -73,6 +73,85 @@ it.for(['stop', 'kill'] as const)('keeps both histories of a sole replica after 
     { ...ALL_LOST, reason: expect.stringContaining('is kept in /second') as string },
   ])
   expect(await t.stored()).toEqual([['after'], ['before']])
+})
+
+describe('a partition whose directory was removed from all three brokers', () => {
+  const IDS = [1, 2, 3]
+
+  /** Broker 1 stops first, and lacks the record "last". Broker 3 stops last. */
+  async function withoutDirectories(end: 'stop' | 'kill', configs: Record<string, string> = {}) {
+    const roles = new Map<number, Roles>([[9, 'controller'], ...IDS.map((id) => [id, 'broker'] as const)])
+    const cluster = await SimCluster.format(1, roles, { 'offsets.topic.num.partitions': '1' })
+    const { clock } = cluster
+    const admin = () => cluster.client().admin()
+    const write = (value: string) => clock.drive(cluster.client().producer().send('orders', { partition: 1, value }))
+    const startWith = async (logDirs: string, ids: readonly number[]): Promise<void> => {
+      for (const id of ids) cluster.properties.set(id, { ...cluster.properties.get(id), 'log.dirs': logDirs })
+      await clock.drive(Promise.all(ids.map((id) => cluster.start(id))))
+      await clock.runFor(60_000)
+    }
+    await cluster.startAll()
+    for (const id of IDS) await cluster.addLogDir(id, '/second')
+    await clock.drive(admin().topics.create({ name: 'orders', assignments: [IDS, IDS], configs }))
+    await write('first')
+    await cluster.stop(1)
+    await write('last')
+    await clock.runFor(2000)
+    for (const id of [2, 3]) await cluster[end](id)
+    await startWith('/kafka', IDS)
+    return {
+      write,
+      async restartWith(logDirs: string, id: number): Promise<void> {
+        await cluster[end](id)
+        await startWith(logDirs, [id])
+      },
+      leader: async () => (await clock.drive(admin().topics.describe('orders')))[0]!.partitions[1]!.leader,
+      electUnclean: () => clock.drive(admin().replicas.electLeaders('unclean', [{ topic: 'orders', partition: 1 }])),
+      losses: async () => reportedLosses(await clock.drive(admin().cluster.logDirectories())),
+      health() {
+        const kafka = cluster.client()
+        return clock.drive(checkHealth(kafka.engine, kafka.admin()))
+      },
+    }
+  }
+
+  it.for([
+    ['stop', [1, 2, 3]],
+    ['stop', [3, 2, 1]],
+    ['kill', [1, 2, 3]],
+    ['kill', [3, 2, 1]],
+  ] as const)('waits for it, and has all records after a %s and its return on %j', async ([end, order]) => {
+    const t = await withoutDirectories(end)
+    await t.restartWith('/kafka', 3)
+    expect(await t.health()).toMatchObject([
+      { problem: 'no leader', details: expect.stringContaining('put it back into log.dirs') as string },
+    ])
+    for (const id of order) await t.restartWith('/kafka,/second', id)
+    expect(await t.health()).toEqual([])
+    expect(await t.write('after')).toMatchObject({ offset: 2 })
+  })
+
+  it('continues with the longest log that has returned, if an operator gives up on the last leader', async () => {
+    const t = await withoutDirectories('stop')
+    for (const id of [1, 2]) await t.restartWith('/kafka,/second', id)
+    expect(await t.leader()).toBe(-1)
+    await t.electUnclean()
+    expect(await t.write('after')).toMatchObject({ offset: 2 })
+    expect(await t.losses()).toMatchObject([{ ranges: [{ from: 2, to: null }] }])
+  })
+
+  it('restarts empty and reports the loss, if an operator gives up on all of them', async () => {
+    const t = await withoutDirectories('stop')
+    await t.electUnclean()
+    expect(await t.write('after')).toMatchObject({ offset: 0 })
+    expect(await t.losses()).toMatchObject([ALL_LOST])
+  })
+
+  it('does not wait if its topic allows unclean elections', async () => {
+    const t = await withoutDirectories('stop', { 'unclean.leader.election.enable': 'true' })
+    expect(await t.write('after')).toMatchObject({ offset: 0 })
+    expect(await t.losses()).toMatchObject([ALL_LOST])
+  })
 })
 
 it('does not return to the records of a deleted topic', async () => {
