@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { Kafka, KafkaError } from '@ottla/client'
 import { serveConsole } from '@ottla/console/test-support'
 import { PeerConnection } from '@ottla/net'
 import { type RunningKafka, startKafka } from '@ottla/testing'
@@ -76,6 +77,16 @@ it.each<[string, (port: number) => unknown]>([
     const response = await fetch(`${url}/api/${page}`)
     expect(response.status, `${page}: ${await response.text()}`).toBe(200)
   }
+})
+
+it('does not call a cluster healthy if a check that it offers has failed', async () => {
+  await using kafka = new Kafka({ brokers: (await startCluster()).brokers })
+  const { groups } = kafka.admin()
+  const failure = new KafkaError('COORDINATOR_NOT_AVAILABLE', 'the coordinator is not available')
+  vi.spyOn(Object.getPrototypeOf(groups) as typeof groups, 'list').mockRejectedValue(failure)
+  const health = await run('cluster', 'health')
+  expect(health.out).toMatch(/groups +not checked +.*the coordinator is not available/)
+  expect(health.code).not.toBe(0)
 })
 
 it('backs up and mirrors a service that has only the basic APIs', async () => {

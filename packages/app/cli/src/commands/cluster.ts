@@ -24,7 +24,7 @@ import { addCheckMigrationCommand } from './cluster-check-migration.ts'
 import { addControllerCommands, describeQuorum } from './cluster-controllers.ts'
 import { addElectUncleanCommand } from './cluster-elect.ts'
 import { addDrainCommand, addRebalanceCommand } from './cluster-moves.ts'
-import { findDivergedGroups } from './skipping-groups.ts'
+import { findDivergedGroups, type GroupRewind } from './skipping-groups.ts'
 
 type Options = ClusterOptions & OutputOptions
 
@@ -143,11 +143,19 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
 }
 
 async function groupProblems(kafka: Kafka, skipped: Set<string>): Promise<HealthProblem[]> {
-  const rewinds = await findDivergedGroups(kafka).catch((error: unknown) => {
+  let rewinds: GroupRewind[] = []
+  try {
+    rewinds = await findDivergedGroups(kafka)
+  } catch (error) {
     if (!(error instanceof KafkaError)) throw error
-    skipped.add(`groups (${error.code})`)
-    return []
-  })
+    const { code, message } = error
+    if (!isUnavailableApi(error)) {
+      return [
+        { kind: 'partition', subject: 'groups', problem: 'not checked', details: `may have problems: ${message}` },
+      ]
+    }
+    skipped.add(`groups (${code})`)
+  }
   return rewinds.map(({ groupId, topic, partition, committed, offset }) => ({
     kind: 'partition',
     subject: `${topic}-${partition}`,
