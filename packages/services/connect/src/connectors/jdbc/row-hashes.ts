@@ -1,4 +1,5 @@
 /** Reads rows by key, as hashes of their values. The database compares and hashes, so no value is converted or sent. */
+import { chunksOf } from '@ottla/base/arrays'
 import { type Database, quoteIdentifier, type Statement } from './database.ts'
 import type { SinkRow } from './sink-row.ts'
 
@@ -40,7 +41,7 @@ export function hashReader(
   keys: readonly RowKey[],
   columns: readonly string[],
 ): () => Promise<RowHashes> {
-  const parts = chunksOf(keys, KEYS_PER_QUERY)
+  const parts = [...chunksOf(keys, KEYS_PER_QUERY)]
   const statements = parts.map((part) => selectHashes(database, table, part, columns, true))
   return async () => {
     const hashes = new Map<RowKey, readonly string[]>()
@@ -58,7 +59,9 @@ export function hashReader(
 
 /** Like `hashReader`, but much faster, because it does not tell which key has found a row. It joins a row's hashes. */
 export function rowSetReader(...[database, table, keys, columns]: Parameters<typeof hashReader>) {
-  const statements = chunksOf(keys, KEYS_PER_SCAN).map((part) => selectHashes(database, table, part, columns, false))
+  const statements = Array.from(chunksOf(keys, KEYS_PER_SCAN), (part) =>
+    selectHashes(database, table, part, columns, false),
+  )
   return async (): Promise<ReadonlySet<string>> => {
     const results = await Promise.all(statements.map((statement) => database.query(...statement)))
     return new Set(results.flat().map((row) => hashesOf(row, columns).join()))
@@ -90,9 +93,6 @@ function selectHashes(
   }
   return [`SELECT ${selected.join()} FROM ${database.table(table)} WHERE ${condition}${database.rowLock}`, values]
 }
-
-const chunksOf = (keys: readonly RowKey[], size: number): RowKey[][] =>
-  Array.from({ length: Math.ceil(keys.length / size) }, (_, index) => keys.slice(index * size, (index + 1) * size))
 
 const hashesOf = (row: Readonly<Record<string, unknown>>, columns: readonly string[]): string[] =>
   columns.map((_, index) => String(row[`h${index}`] as string))
