@@ -11,7 +11,7 @@ import { condaFolder } from '../harness/cache.ts'
 import { runCommand, until } from '../harness/process.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
 import { restoredCopy } from './checks/restored-copy.ts'
-import { startMongoDb, startShardedMongoDb } from './servers/mongodb.ts'
+import { type MongoDb, startMongoDb, startShardedMongoDb } from './servers/mongodb.ts'
 import { LIMIT_MS, PLAIN_JSON, untilShown } from './stage.ts'
 import { type ConnectWorker, createConnector, SHORT_GROUP_SESSIONS, SHORT_SESSIONS, startWorker } from './workers.ts'
 
@@ -405,20 +405,60 @@ test('a copy that starts over deletes the documents that have vanished since its
   await expectCopy(items as never)
 })
 
+/** Dumps a collection of the database `restored`. Resolves to a function that restores it. */
+async function dump(uri: string, name: string, flags = ['--preserveUUID']): Promise<() => Promise<void>> {
+  const run = async (tool: string, ...options: string[]): Promise<void> => {
+    const args = [uri, `--archive=${join(dir, name)}.archive`, ...options]
+    expect(await runCommand(join(condaFolder('mongo-tools'), 'bin', tool), args)).toMatchObject({ code: 0 })
+  }
+  await run('mongodump', '-d', 'restored', '-c', name)
+  return () => run('mongorestore', '--drop', ...flags)
+}
+
+async function expectRepair(
+  { uri, client }: Pick<MongoDb, 'uri' | 'client'>,
+  name: string,
+  backUp: (worker: ConnectWorker) => Promise<() => Promise<unknown>>,
+): Promise<void> {
+  const worker = await startWorker('ottla', name, broker.bootstrap, dir)
+  onTestFinished(worker.kill)
+  const documents = client.db('restored').collection<{ id: number }>(name)
+  await restoredCopy({ kafka, worker }, name, {
+    args: [`${uri}/restored?appName=copy`, '-b', broker.bootstrap],
+    backUp: () => backUp(worker),
+    ids: async () => (await documents.find().toArray()).map(({ id }) => id),
+  })
+}
+
 test.each([
   ['new', []],
   ['same', ['--preserveUUID']],
-])('a copy repairs a collection that was restored with the %s UUID', async (name, flags) => {
-  const worker = await startWorker('ottla', name, broker.bootstrap, dir)
-  onTestFinished(worker.kill)
-  const run = async (tool: string, ...options: string[]): Promise<void> => {
-    const args = [mongo.uri, `--archive=${join(dir, name)}.archive`, ...options]
-    expect(await runCommand(join(condaFolder('mongo-tools'), 'bin', tool), args)).toMatchObject({ code: 0 })
-  }
-  await restoredCopy({ kafka, worker }, name, {
-    args: [`${mongo.uri}/restored`, '-b', broker.bootstrap],
-    backUp: () =>
-      run('mongodump', '-d', 'restored', '-c', name).then(() => () => run('mongorestore', '--drop', ...flags)),
-    ids: async () => (await collection('restored', name).find<{ id: number }>({}).toArray()).map(({ id }) => id),
+])('a copy repairs a collection that was restored with the %s UUID', (name, flags) =>
+  expectRepair(mongo, name, () => dump(mongo.uri, name, flags)),
+)
+
+// A router refuses --preserveUUID, so such a restore connects to the shard.
+test('a copy repairs a collection that was restored on one of its shards', async () => {
+  const cluster = await startShardedMongoDb()
+  onTestFinished(cluster.stop)
+  const admin = cluster.client.db('admin')
+  await admin.command({ enableSharding: 'restored', primaryShard: 'config' })
+  await admin.command({ shardCollection: 'restored.sharded', key: { _id: 1 } })
+  await admin.command({ moveRange: 'restored.sharded', min: { _id: { id: 0 } }, toShard: 'other' })
+  await expectRepair(cluster, 'sharded', () => dump(cluster.otherShardUri, 'sharded'))
+})
+
+test('a copy warns while it cannot check for a restore, and repairs one afterwards', async () => {
+  const server = await startMongoDb('rs0', ['--setParameter', 'enableTestCommands=1'])
+  onTestFinished(server.stop)
+  const data = { failCommands: ['aggregate'], errorCode: 115, appName: 'copy' }
+  const fail = (mode: string) => server.client.db('admin').command({ configureFailPoint: 'failCommand', mode, data })
+  await expectRepair(server, 'hidden', async (worker) => {
+    const restore = await dump(server.uri, 'hidden')
+    await fail('alwaysOn')
+    await expect
+      .poll(async () => JSON.stringify(await worker.ask('GET', '/connectors/hidden/status')), { timeout: LIMIT_MS / 4 })
+      .toMatch(/would not notice a restore of collection hidden.*collStats/)
+    return () => restore().then(() => fail('off'))
   })
 })

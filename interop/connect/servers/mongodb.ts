@@ -68,7 +68,7 @@ export async function startMongoDb(name = 'rs0', flags: readonly string[] = [], 
 }
 
 /** A router with the shards `config` and `other`. */
-export async function startShardedMongoDb(): Promise<Omit<MongoDb, 'interrupt'>> {
+export async function startShardedMongoDb(): Promise<Omit<MongoDb, 'interrupt'> & { readonly otherShardUri: string }> {
   const [config, other] = await Promise.all([
     startMongoDb('config', ['--configsvr']),
     startMongoDb('other', ['--shardsvr']),
@@ -83,6 +83,7 @@ export async function startShardedMongoDb(): Promise<Omit<MongoDb, 'interrupt'>>
   return {
     uri,
     client,
+    otherShardUri: other.uri,
     stop: async () => {
       await client.close()
       await Promise.all([killChild(router), config.stop(), other.stop()])

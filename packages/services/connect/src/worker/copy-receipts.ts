@@ -132,7 +132,10 @@ export class CopyReceipts {
   #receiptOf(partition: number, { name }: CopyTarget): Receipt {
     const last = this.#own.get(partition) ?? this.#committed.get(partition)
     const receipt = last?.target === name ? last : { target: name, instance: {}, offset: 0 }
-    const instance = this.#verified?.target.name === name ? this.#verified.evidence.instance : {}
-    return Object.keys(instance).length === 0 ? receipt : { ...receipt, instance }
+    if (this.#verified?.target.name !== name) return receipt
+    const { instance, problem } = this.#verified.evidence
+    // The earlier ids still reveal a restore once the target tells them again.
+    const isPartial = problem !== undefined || Object.keys(instance).length === 0
+    return { ...receipt, instance: { ...(isPartial && receipt.instance), ...instance } }
   }
 }

@@ -1,6 +1,7 @@
 /** A collection has no place for metadata, so a copy's claim and progress are documents in a collection beside it. */
 import type { Db } from 'mongodb'
-import { type CopyTarget, PROGRESS_TABLE } from '../../connector.ts'
+import { type CopyTarget, PROGRESS_TABLE, type TargetEvidence } from '../../connector.ts'
+import { digestOf } from '../../fingerprint.ts'
 import { connectorErrorOf } from './connection.ts'
 
 const UNAUTHORIZED = 13
@@ -29,11 +30,12 @@ export function collectionMarks(database: Db, name: string): Pick<CopyTarget, 'c
       read: async (topicId) => {
         const listed = await ifAuthorized(database.listCollections({ name }, { nameOnly: false }).next())
         const uuid = listed?.info?.uuid?.toString('hex')
-        const instance = { ...(uuid !== undefined && { uuid }), ...(await readFileName(database, name)) }
+        const files = await readFileNames(database, name)
+        const instance = { ...(uuid !== undefined && { uuid }), ...files.instance }
         const found = await ifAuthorized(marks.find({ _id: { collection: name, topicId } }).toArray())
         if (found === null) return { instance, problem: 'its user lacks the role readWrite on the database' }
         const offsets = Object.entries(found[0]?.offsets ?? {}).map(([key, offset]) => [Number(key), offset] as const)
-        return { instance, offsets: new Map(offsets) }
+        return { ...files, instance, offsets: new Map(offsets) }
       },
       advance: async ({ topicId, partition }, from, to) => {
         const field = `offsets.${partition}`
@@ -45,20 +47,28 @@ export function collectionMarks(database: Db, name: string): Pick<CopyTarget, 'c
 }
 
 /**
- * `mongorestore --drop --preserveUUID` recreates a collection in another file. Each server names its own files, so the
- * result is by host. It is empty for several shards, and for services that hide their storage.
+ * `mongorestore --drop --preserveUUID` recreates a collection in another file, on a replica set or on one shard. Each
+ * server names its own files, so they are comparable only among the same hosts. Digests keep the receipt small.
  */
-async function readFileName(database: Db, name: string): Promise<Record<string, string>> {
+async function readFileNames(database: Db, name: string): Promise<TargetEvidence> {
   const stages = [{ $collStats: { storageStats: {} } }, { $project: { host: 1, uri: '$storageStats.wiredTiger.uri' } }]
-  const [found, ...others] = await database
-    .collection(name)
-    .aggregate<{ host: string; uri?: string }>(stages, { readPreference: 'primary', readConcern: 'local' })
-    .toArray()
-    .catch((error: unknown) => {
-      if (typeof (error as { code?: unknown }).code === 'number') return []
-      throw connectorErrorOf(error)
-    })
-  return found?.uri === undefined || others.length > 0 ? {} : { [found.host]: found.uri }
+  const unknown = (reason: string): TargetEvidence => ({
+    instance: {},
+    problem: `only $collStats reveals one with --preserveUUID, and ${reason}. Resync the sink after such a restore`,
+  })
+  try {
+    const shards = await database
+      .collection(name)
+      .aggregate<{ host?: string; uri?: string }>(stages, { readPreference: 'primary', readConcern: 'local' })
+      .toArray()
+    const [hosts, files] = [shards.flatMap(({ host }) => host ?? []), shards.flatMap(({ uri }) => uri ?? [])]
+    if (shards.length === 0 || files.length < shards.length) return unknown('the server hides its files')
+    return { instance: { [digestOf(hosts.sort())]: digestOf(files.sort()) } }
+  } catch (error) {
+    // Services that imitate MongoDB refuse the stage with codes of their own, so a retry might never end.
+    if (typeof (error as { code?: unknown }).code !== 'number') throw connectorErrorOf(error)
+    return unknown(`the server refused it (${(error as Error).message})`)
+  }
 }
 
 /** The user may be allowed to use nothing but the copy's own collection. */
