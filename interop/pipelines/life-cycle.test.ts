@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
 import { startMongoDb } from '../connect/servers/mongodb.ts'
 import { startOpenSearch } from '../connect/servers/opensearch.ts'
 import { startLake } from '../connect/servers/seaweedfs.ts'
+import { commandOutput, runCommand } from '../harness/process.ts'
 import { dumpTable, startDatabaseServer } from './databases.ts'
 import { Platform } from './platform.ts'
 import { TIMEOUT_MS } from './round.ts'
@@ -451,5 +452,62 @@ test.each(['postgres', 'mariadb', 'mysql'] as const)("%s: a sink's own DDL cause
       : 'RENAME TABLE copied TO replaced, loaded TO copied'
   await database.execute(`CREATE TABLE loaded (id bigint PRIMARY KEY); INSERT INTO loaded VALUES (1), (9); ${swap}`)
   await expectIds([1, 2, 4, wide])
+  await platform.cli('connect', 'delete', name)
+})
+
+test('postgres: a copy heals by itself after `pg_restore --clean`, however slow each step is', async () => {
+  await using resources = new AsyncDisposableStack()
+  const server = resources.adopt(await startDatabaseServer('postgres'), (started) => started.stop())
+  const database = resources.use(await server.createDatabase('reports'))
+  const [name, file] = ['cleaned', join(platform.dir, 'cleaned.dump')]
+  const status = async (): Promise<string> =>
+    JSON.stringify(await platform.request('GET', `/connectors/${name}/status`))
+  const expectIds = (ids: readonly number[]): Promise<void> =>
+    vi.waitFor(async () => {
+      const rows = await database.query('SELECT id FROM cleaned ORDER BY id')
+      expect(rows.flat().map(Number), await status()).toEqual(ids)
+      expect(await status()).not.toContain('trace')
+    }, POLL)
+  const restore = (...options: string[]) => commandOutput('pg_restore', [...options, '--dbname', database.url, file])
+  await database.execute(`CREATE TABLE cleaned (id int PRIMARY KEY); CREATE USER sink PASSWORD 'secret';
+    GRANT ALL ON cleaned TO sink; GRANT ALL ON SCHEMA public TO sink`)
+  await createTopic(name, [1, 2, 3])
+  const url = Object.assign(new URL(database.url), { username: 'sink', password: 'secret' }).href
+  await platform.cli('connect', 'create', url, '--topics', name, '--name', name, ...ENVELOPES)
+  await waitForCommit(name, 3)
+  await commandOutput('pg_dump', [
+    '--format=custom',
+    '--table=cleaned',
+    '--table=ottla_copies',
+    '--file',
+    file,
+    database.url,
+  ])
+  await send(name, [1], true)
+  await waitForCommit(name, 4)
+
+  await database.execute('DROP TABLE cleaned, ottla_copies')
+  await send(name, [4])
+  await expect.poll(status, POLL).toMatch(/FAILED.*was dropped/)
+  await restore('--section=pre-data')
+  await expect.poll(status, POLL).toMatch(/FAILED.*was emptied/)
+  await restore('--section=data')
+  await expect.poll(status, POLL).toMatch(/FAILED.*is not the primary key/)
+  // A whole restore grants the privileges last.
+  await database.execute('REVOKE ALL ON cleaned FROM sink')
+  await platform.cli('connect', 'restart', name)
+  await expect.poll(status, POLL).toMatch(/FAILED.*permission denied/)
+  await restore('--section=post-data')
+  await database.execute('GRANT ALL ON cleaned TO sink')
+  const ids = [2, 3, 4]
+  await expectIds(ids)
+
+  for (let round = 0; round < 3; round++) {
+    const added = Array.from({ length: 100 }, (_, index) => ids.at(-1)! + 1 + index)
+    // The sink may recreate ottla_copies first, which pg_restore reports, and skips.
+    await Promise.all([send(name, added), runCommand('pg_restore', ['--clean', '--dbname', database.url, file])])
+    ids.push(...added)
+    await expectIds(ids)
+  }
   await platform.cli('connect', 'delete', name)
 })

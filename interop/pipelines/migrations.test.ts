@@ -182,6 +182,62 @@ describe.each([
     for (const table of names) await expectEqual(table)
   })
 
+  test("a dropped or renamed column keeps no stale values, and the user's own columns keep theirs", async () => {
+    const names = ['narrowed', 'strict']
+    const columns = "id int PRIMARY KEY, a text, b text, c varchar(9) NOT NULL DEFAULT 'none'"
+    await source.execute(`CREATE TABLE narrowed (${columns}); INSERT INTO narrowed VALUES (1, 'a', 'b', 'c'), (2, 'a', 'b', 'c');
+      CREATE TABLE strict (id int PRIMARY KEY, v text); INSERT INTO strict VALUES (1, 'v')`)
+    await copy.execute(
+      `CREATE TABLE narrowed (${columns}, own text); CREATE TABLE strict (id int PRIMARY KEY, v text NOT NULL)`,
+    )
+    tables.push(...names)
+    await platform.cli('connect', 'create', source.url, '--tables', tables.join(), '--changes')
+    for (const name of names) {
+      await platform.cli(
+        'connect',
+        'create',
+        copy.url,
+        '--topics',
+        `${prefix}.${name}`,
+        '--tables',
+        name,
+        '--name',
+        name,
+      )
+    }
+    const expectValues = (selected: string, expected: readonly (string | null)[]): Promise<void> =>
+      vi.waitFor(async () => {
+        const rows = await copy.query(`SELECT DISTINCT ${selected}, own FROM narrowed`)
+        expect(rows, String(await platform.failures())).toEqual([[...expected, 'mine']])
+      }, POLL)
+    await expectEqual('narrowed', 'a')
+    await expectEqual('strict')
+    await copy.execute("UPDATE narrowed SET own = 'mine'")
+
+    await platform.cli('connect', 'stop', 'narrowed')
+    await source.execute('ALTER TABLE narrowed DROP a, DROP c')
+    await platform.cli('connect', 'resume', 'narrowed')
+    await expectValues('a, b, c', [null, 'b', 'none'])
+    await source.execute('ALTER TABLE narrowed RENAME COLUMN b TO renamed')
+    await expectValues('b', [null])
+    await expectValues('renamed', ['b'])
+    await source.execute(
+      "ALTER TABLE narrowed DROP renamed; ALTER TABLE narrowed ADD renamed text, ADD a varchar(9) DEFAULT 'new'",
+    )
+    await expectValues('a, renamed', ['new', null])
+    await copy.execute('ALTER TABLE narrowed DROP b')
+    await source.execute("UPDATE narrowed SET a = 'last'")
+    await expectValues('a', ['last'])
+
+    await source.execute('ALTER TABLE strict DROP v')
+    await expect
+      .poll(async () => String(await platform.failures()), POLL)
+      .toMatch(/strict: .*no field for column v.* make it nullable/)
+    await copy.execute(`ALTER TABLE strict ${isPostgres ? 'ALTER v DROP NOT NULL' : 'MODIFY v text'}`)
+    await platform.cli('connect', 'restart', 'strict')
+    await expect.poll(() => copy.query('SELECT id, v FROM strict'), POLL).toEqual([['1', null]])
+  })
+
   test('connectors recover from lost connections, and an idle source stops reporting retries', async () => {
     await source.dropConnections()
     const status = (): Promise<string> => platform.cli('connect', 'status', 'app-changes')

@@ -140,9 +140,11 @@ export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
   readonly confirmOwnership?: () => Promise<void>
   /**
    * @internal Set if the sink copies a table. Call it before creating or writing to the target. Rejects with a
-   * ConfigError if the target is missing or empty, although it should have rows.
+   * ConfigError if the target must not be written, for example because it has lost its rows.
    */
   readonly checkTarget?: ((target: CopyTarget) => Promise<void>) | undefined
+  /** @internal Identifies a copy among those that share its target, also after a failover. */
+  readonly copyName?: string
 }
 
 /** @internal */

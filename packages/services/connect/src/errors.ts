@@ -33,6 +33,18 @@ export class RetriableError extends Error {
   }
 }
 
+/**
+ * @internal The target of a copy needs an operator, unless it is being restored. The task shows as failed, but keeps
+ * retrying.
+ */
+export class UnusableTargetError extends RetriableError {
+  override readonly code: string = 'UNUSABLE_TARGET'
+
+  static override [Symbol.hasInstance](value: unknown): boolean {
+    return value instanceof RetriableError && value.code === 'UNUSABLE_TARGET'
+  }
+}
+
 /** A data contract rule has rejected a record. The schema library has already redacted the message. */
 export class RuleFailedError extends DataError {
   readonly code = 'RULE_FAILED'

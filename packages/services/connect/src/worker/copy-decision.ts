@@ -61,12 +61,13 @@ export type CopyDecision =
   | { readonly action: 'wait'; readonly connector: string }
   | {
       readonly action: 'refuse'
-      readonly reason: 'existing rows' | 'recreated topic' | 'missed deletes' | 'taken over'
+      readonly reason: 'existing rows' | 'recreated topic' | 'missed deletes' | 'taken over' | 'lost rows'
     }
 
 const EXISTING_ROWS: CopyDecision = { action: 'refuse', reason: 'existing rows' }
 const RECREATED_TOPIC: CopyDecision = { action: 'refuse', reason: 'recreated topic' }
 const MISSED_DELETES: CopyDecision = { action: 'refuse', reason: 'missed deletes' }
+const LOST_ROWS: CopyDecision = { action: 'refuse', reason: 'lost rows' }
 const TAKEN_OVER: CopyDecision = { action: 'refuse', reason: 'taken over' }
 
 /** False if the copy can continue at its offsets. */
@@ -79,7 +80,9 @@ export function needsResync(evidence: CopyEvidence): boolean {
 /** Requires `needsResync`. Rows are deleted only if the copy owns them, or on request. */
 export function decideResync(evidence: CopyEvidence, found: ResyncEvidence): CopyDecision {
   const { state, topicId, target, request, mayMerge } = evidence
-  if (found.state !== 'populated') return { action: 'replay', ownsTarget: !mayMerge }
+  if (found.state !== 'populated') {
+    return mayBeUnderRestore(request, found.state) ? LOST_ROWS : { action: 'replay', ownsTarget: !mayMerge }
+  }
   const mayTakeOver = state === null || request?.deletesRows === true
   if (!mayTakeOver && [state.topicId, topicId].every((id) => isTakenOver(found.claim, { ...evidence, topicId: id }))) {
     return TAKEN_OVER
@@ -89,6 +92,11 @@ export function decideResync(evidence: CopyEvidence, found: ResyncEvidence): Cop
   // An edited address usually leads to the same rows, but a new declaration says nothing about them.
   if (state === null || (state.target !== target && request !== null)) return EXISTING_ROWS
   return decideForOwnRows(evidence, state, found)
+}
+
+/** A replay would collide with the restore. A target that went back in time may rightly be empty. */
+function mayBeUnderRestore(request: CopyRequest | null, state: TargetState): boolean {
+  return request?.cause === 'lost rows' || (request?.cause === 'restored target' && state === 'missing')
 }
 
 /**
@@ -110,7 +118,8 @@ function decideForOwnRows(evidence: CopyEvidence, state: CopyState, found: Resyn
   const ownsTarget = state.ownsTarget && state.target === target && found.claim?.isShared !== true
   const mayDelete = ownsTarget && found.canDelete
   if (state.topicId !== topicId) return mayDelete && descriptor !== undefined ? reconcile(evidence) : RECREATED_TOPIC
-  const mayHaveExtraRows = hasNewGeneration(evidence) || found.mayMissDeletes || request?.cause === 'restored target'
+  const isRestored = request?.cause === 'restored target' || request?.cause === 'lost rows'
+  const mayHaveExtraRows = hasNewGeneration(evidence) || found.mayMissDeletes || isRestored
   // Once retention or a user has deleted records, the topic lacks rows that still exist.
   const hasAllRows = found.logStartOffsets.every((offset, index) => offset <= (descriptor?.startOffsets?.[index] ?? 0))
   if (mayHaveExtraRows && mayDelete && hasAllRows) return reconcile(evidence)

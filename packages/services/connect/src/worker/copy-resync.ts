@@ -4,10 +4,11 @@
  */
 import { shellQuote } from '@ottla/base/escape'
 import { type ConsumerRecord, type Kafka, KafkaError, type OffsetRange, PartialError, readRanges } from '@ottla/client'
+import { MIN_BACKLOG_MS } from '@ottla/platform/table-backlog'
 import type { Props } from '../config/read.ts'
 import type { CopyTarget, SinkRecord } from '../connector.ts'
 import type { Fields } from '../data/values.ts'
-import { ConfigError, RetriableError } from '../errors.ts'
+import { ConfigError, RetriableError, UnusableTargetError } from '../errors.ts'
 import { digestOf } from '../fingerprint.ts'
 import type { SinkConfig } from './connector-config.ts'
 import { CopyBacklog } from './copy-backlog.ts'
@@ -28,8 +29,6 @@ import type { Task, TaskHost } from './task.ts'
 const STATE_PARTITION = { ottla: 'copy' }
 /** After such a transformation, the topic's name does not identify the target. */
 const ROUTER = /^transforms\.[^.]+\.(type=.*Router|route\.by\.field=.)/
-/** A running copy is always a few commits behind its checkpoint, which a very short retention must not interrupt. */
-const MIN_BACKLOG_MS = 3_600_000
 
 /** Ends a task's run, so that it leaves the group and prepares again. Sinks neither wrap nor retry a ConfigError. */
 export class ResyncNeeded extends ConfigError {
@@ -189,7 +188,7 @@ export class CopyResync {
       { ...evidence, mayMerge },
       { state: 'populated', claim: null, ...found, canDelete, logStartOffsets, mayMissDeletes },
     )
-    if (decision.action === 'refuse') throw this.#refusal(decision, found?.target.name, mayMerge, canDelete)
+    if (decision.action === 'refuse') throw this.#refusal(decision, found, mayMerge, canDelete)
     if (decision.action === 'wait') {
       throw new RetriableError(`waiting for connector ${decision.connector} to send all rows to topic ${this.#topic}`)
     }
@@ -242,17 +241,23 @@ export class CopyResync {
 
   #refusal(
     { reason }: CopyDecision & { action: 'refuse' },
-    target = 'the target',
+    found: OpenTarget['found'],
     mayMerge: boolean,
     canDelete: boolean,
-  ): ConfigError {
+  ): Error {
+    const target = found?.target.name ?? 'the target'
+    const resync = `run \`ottla connect resync ${shellQuote(this.#task.connector)}\``
+    if (reason === 'lost rows') {
+      return new UnusableTargetError(
+        `${target} was ${found?.state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. Restore it, or ${resync} to copy all rows again`,
+      )
+    }
     if (reason === 'taken over') return takenOverError(this.#task.connector, target, mayMerge)
     const cause = {
       'existing rows': `${target} already has rows, and those that topic ${this.#topic} lacks would never be deleted`,
       'recreated topic': `topic ${this.#topic} was recreated, restored or mirrored, so ${target} may have rows that no longer exist`,
       'missed deletes': `the sink is further behind than delete.retention.ms of topic ${this.#topic}, so ${target} may have rows that no longer exist`,
     }[reason]
-    const resync = `run \`ottla connect resync ${shellQuote(this.#task.connector)}\``
     const remedy = mayMerge
       ? `The sink cannot tell them from the rows of other writers. Delete them yourself, or accept them, and ${resync} to copy the topic again. If they come from another topic of the same name, set ottla.table.writer instead`
       : `To delete them, ${canDelete ? '' : 'drop the target, and '}${resync}. To keep them, add --merge, or set ottla.table.merge=true`

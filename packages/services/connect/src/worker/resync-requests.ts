@@ -15,7 +15,7 @@ export type CopyRequest = {
   /** Whether the user has allowed deleting the rows that the topic lacks. */
   readonly deletesRows: boolean
   /** Set if the copy itself has made the request. */
-  readonly cause?: 'restored target' | 'backlog'
+  readonly cause?: 'restored target' | 'lost rows' | 'backlog'
 }
 
 type OffsetReader = (partition: Fields) => Fields | null

@@ -15,7 +15,7 @@ import type { LogIdentity } from '@ottla/client/log-position'
 import { type ConfigDef, type Props, readConfig } from '../config/read.ts'
 import type { CopyTarget, SinkConnector, SinkContext, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
-import { ConfigError, RetriableError } from '../errors.ts'
+import { ConfigError, RetriableError, UnusableTargetError } from '../errors.ts'
 import { digestOf, fingerprintAt } from '../fingerprint.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
@@ -28,7 +28,7 @@ import {
   validateSinkTopics,
 } from './connector-config.ts'
 import { readClaim } from './copy-claim.ts'
-import { CopyResync, type OpenTarget, ResyncNeeded } from './copy-resync.ts'
+import { CopyResync, type OpenTarget, ResyncNeeded, writerOf } from './copy-resync.ts'
 import { DeadLetterQueue, sendRuleDeadLetters } from './dead-letters.ts'
 import { InternalSinkRecord } from './internal-sink-record.ts'
 import { SinkPositions } from './sink-positions.ts'
@@ -189,7 +189,7 @@ class WorkerSinkTask {
         signal,
         rowOf: (record, log) => this.#rowOf(record, log),
         touch: () => this.#batch?.touch(),
-        onRestored: () => resync.request('restored target'),
+        requestResync: (cause) => resync.request(cause),
       })
     })
     return resync
@@ -235,6 +235,7 @@ class WorkerSinkTask {
       throwIfStale: () => this.#throwIfStale(),
       confirmOwnership: () => this.#confirmOwnership().catch(retryKafkaError),
       ...(this.#copy !== null && {
+        copyName: writerOf(this.#config),
         checkTarget: (target: CopyTarget) => this.#copy!.checkTarget(target).catch(retryKafkaError),
       }),
     }
@@ -364,21 +365,25 @@ class WorkerSinkTask {
    * meantime: writing it after an outage could overwrite newer values from the partition's next owner.
    */
   async #withRetries(call: () => void | Promise<void>): Promise<boolean> {
-    const { signal, reportRetry } = this.#task
+    const { signal, reportRetry, reportFailure } = this.#task
     for (let retries = 0; ; retries++) {
       try {
         await call()
+        reportFailure(null)
         this.#reportSinkRetry(this.#copy?.warning ?? null)
         return true
       } catch (error) {
         if (!(error instanceof RetriableError) || signal.aborted) throw await this.#redactSinkError(error)
-        reportRetry(((await this.#redactSinkError(error)) as Error).message)
+        const { message } = (await this.#redactSinkError(error)) as Error
+        reportFailure(error instanceof UnusableTargetError ? message : null)
+        reportRetry(message)
       }
       this.#batch?.touch()
       await sleep(this.#host.clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
       signal.throwIfAborted()
       if (this.#batch?.isStale === true) {
         reportRetry(null)
+        reportFailure(null)
         return false
       }
     }

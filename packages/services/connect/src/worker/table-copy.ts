@@ -12,6 +12,7 @@ import { readClaim, takenOverError, writeClaim } from './copy-claim.ts'
 import { isTakenOver } from './copy-decision.ts'
 import { CopyReceipts } from './copy-receipts.ts'
 import { ResyncNeeded, writerOf } from './copy-resync.ts'
+import type { CopyRequest } from './resync-requests.ts'
 import { SupersededRows, type TopicReader } from './superseded-rows.ts'
 
 /** Bounds the memory of a search for a current row. Ignoring further keys cannot cause a false alarm. */
@@ -35,7 +36,7 @@ interface CopyContext {
   readonly rowOf: (record: ConsumerRecord, log: LogIdentity) => Promise<CopiedRow | null>
   /** Reports progress during a long read. */
   readonly touch: () => void
-  readonly onRestored: () => Promise<void>
+  readonly requestResync: (cause: NonNullable<CopyRequest['cause']>) => Promise<void>
 }
 
 export interface Delivery {
@@ -142,7 +143,7 @@ export class TableCopy {
 
   /** Other tasks keep writing, so the order matters: first the offsets, then the target, then the topic's end. */
   async #checkTarget(target: CopyTarget): Promise<void> {
-    const { clock, onRestored } = this.#context
+    const { clock, requestResync } = this.#context
     const committed = this.#committed ?? (await this.#loadCommittedOffsets())
     const receipts = this.#receipts.of(target)
     const state = await target.inspect()
@@ -152,14 +153,14 @@ export class TableCopy {
     if (state === 'missing') return
     // A sink that stores its own offsets would overwrite the evidence with its next commit.
     if ((isDue || target.storedOffset !== undefined) && !(await this.#receipts.areConfirmed(target, receipts))) {
-      await onRestored()
+      await requestResync('restored target')
       throw new ResyncNeeded()
     }
     if (isDue) this.#nextMarkCheckAtMs = clock.monotonic() + MARK_CHECK_INTERVAL_MS
     await this.#receipts.advance(target)
   }
 
-  /** Rejects with a ConfigError if the latest record of some key is a row that the target has received. */
+  /** Rejects if the latest record of some key is a row that the target has received. */
   async #checkMayBeEmpty(
     target: CopyTarget,
     state: TargetState,
@@ -172,10 +173,14 @@ export class TableCopy {
       const stored = target.storedOffset?.(this.#topic, this.#logOf(partition)) ?? this.#written.get(partition) ?? 0
       if (!(await this.#hasCurrentRow(target, range, Math.max(stored, committed.get(partition) ?? 0)))) continue
       this.checkTopicId(this.#context.kafka.engine.metadata.topic(this.#topic)?.id)
-      const remedy = state === 'empty' && target.ignoresReplay === true ? 'Drop it, and run' : 'Run'
-      throw new ConfigError(
-        `${target.name} was ${state === 'empty' ? 'emptied' : 'dropped'}, so the copy lacks earlier rows of topic ${this.#topic}. ${remedy} ${this.#resyncAdvice}`,
-      )
+      if (state === 'empty' && target.ignoresReplay === true) {
+        throw new ConfigError(
+          `${target.name} was emptied, so the copy lacks earlier rows of topic ${this.#topic}. Drop it, and run ${this.#resyncAdvice}`,
+        )
+      }
+      // The request outlasts the task, so whatever rows appear in the target, the copy cannot just continue.
+      await this.#context.requestResync('lost rows')
+      throw new ResyncNeeded()
     }
   }
 

@@ -1,7 +1,7 @@
 /** Error handling for conversions and transformations: retry, then fail or skip the record. */
 import { backoffMs, sleep } from '@ottla/base'
 import type { Converter } from '../converters/converter.ts'
-import { ConfigError, DataError, RetriableError, RuleFailedError } from '../errors.ts'
+import { ConfigError, DataError, RetriableError, RuleFailedError, UnusableTargetError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import type { Task, TaskHost } from './task.ts'
 
@@ -63,7 +63,8 @@ export function withoutSecrets(error: StageError): StageError {
   const { stage, reason, transformation } = error
   const isRetriable = reason instanceof RetriableError
   const isRegistryOutage = isRetriable && (stage === 'KEY_CONVERTER' || stage === 'VALUE_CONVERTER')
-  if (reason instanceof ConfigError || reason instanceof RuleFailedError || isRegistryOutage) return error
+  const hasNoValues = [ConfigError, UnusableTargetError, RuleFailedError].some((type) => reason instanceof type)
+  if (hasNoValues || isRegistryOutage) return error
   const { code, cause } = reason as { readonly code?: unknown; readonly cause?: { readonly code?: unknown } }
   const shownCode = code === undefined || code === 'RETRIABLE' ? cause?.code : code
   const hint = typeof shownCode === 'string' ? ` (${shownCode})` : ''

@@ -5,6 +5,7 @@ import { type Database, quoteIdentifier } from './database.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import type { SinkPlan } from './sink-task.ts'
+import { retryIfChanged, underRestore } from './table-state.ts'
 import { Tables } from './tables.ts'
 import { checkCopyKey } from './unique-keys.ts'
 
@@ -15,7 +16,7 @@ export async function retainRows(database: Database, plan: SinkPlan, table: stri
   const tables = new Tables(
     database,
     { ...plan, mayCreate: false },
-    { flush: async () => {}, beforeCreate: async () => {} },
+    { flush: async () => {}, beforeCreate: () => Promise.reject(underRestore(table, 'vanished')) },
   )
   const target = database.table(table)
   let columns: readonly string[] = []
@@ -41,6 +42,8 @@ export async function retainRows(database: Database, plan: SinkPlan, table: stri
     for (const sql of columns.length === 0 ? [`DELETE FROM ${target}`] : deletions(target, columns)) {
       await database.query(sql)
     }
+  } catch (error) {
+    retryIfChanged(table, error)
   } finally {
     await database.close()
   }

@@ -10,9 +10,15 @@ const MAX_VALUES_LENGTH = 128 * 1024
 
 /**
  * Consecutive inserts or upserts share a statement. Rows are never reordered or skipped, so unique constraints, foreign
- * keys and triggers see the changes in the order of the records.
+ * keys and triggers see the changes in the order of the records. An upsert resets those of `ownColumns` that its row
+ * lacks to their defaults, as an insert would.
  */
-export function buildStatements(database: Database, mode: string, rows: readonly SinkRow[]): Statement[] {
+export function buildStatements(
+  database: Database,
+  mode: string,
+  rows: readonly SinkRow[],
+  ownColumns: readonly string[] = [],
+): Statement[] {
   const statements: (Statement | MultiRowInsert)[] = []
   for (const row of rows) {
     if (row.nonKeyCells === null || mode === 'update') {
@@ -27,7 +33,7 @@ export function buildStatements(database: Database, mode: string, rows: readonly
     if (last instanceof MultiRowInsert && last.tryAdd(row)) continue
     statements.push(new MultiRowInsert(database, mode === 'upsert', row))
   }
-  return statements.map((statement) => (statement instanceof MultiRowInsert ? statement.build() : statement))
+  return statements.map((statement) => (statement instanceof MultiRowInsert ? statement.build(ownColumns) : statement))
 }
 
 class MultiRowInsert {
@@ -71,13 +77,14 @@ class MultiRowInsert {
     return true
   }
 
-  build(): Statement {
+  build(ownColumns: readonly string[]): Statement {
     const keys = this.#first.keys.map(({ column }) => column)
     const others = this.#first.nonKeyCells!.map(({ column }) => column)
     const columns = [...keys, ...others].map(quoteIdentifier).join(', ')
     const override = this.#first.overridesIdentity === true ? ' OVERRIDING SYSTEM VALUE' : ''
     const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns})${override} VALUES ${this.#tuples.join(', ')}`
-    return [this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, others)}` : insert, this.#values]
+    const updated = [...new Set([...others, ...ownColumns])].filter((column) => !keys.includes(column))
+    return [this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, updated)}` : insert, this.#values]
   }
 }
 

@@ -1,6 +1,6 @@
 /** The task shared by both JDBC sinks, which differ only in how they convert records to rows. */
 import type { CopyTarget, SinkContext, SinkRecord, SinkTask } from '../../connector.ts'
-import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import { ConfigError, DataError, RetriableError, UnusableTargetError } from '../../errors.ts'
 import { inBatches } from '../batches.ts'
 import type { Retries } from '../reconnect.ts'
 import { type ConnectionConfig, type Database, type DeclaredColumn, openDatabase, retriesFor } from './database.ts'
@@ -9,7 +9,7 @@ import { retainRows } from './retain-rows.ts'
 import type { SinkRow } from './sink-row.ts'
 import { buildStatements } from './sink-sql.ts'
 import { asRetriable, TableMarks } from './table-marks.ts'
-import { inspectExistingTable, inspectTable, lacksKey, underRestore } from './table-state.ts'
+import { inspectExistingTable, inspectTable, retryIfChanged } from './table-state.ts'
 import { Inconclusive } from './table-witness.ts'
 import { foldName, type TableRules, Tables } from './tables.ts'
 import { inSavepoint, inTransaction } from './transactions.ts'
@@ -45,12 +45,13 @@ interface TransactionHooks {
 
 export async function openSink(
   plan: SinkPlan,
-  context: Pick<SinkContext<never>, 'checkTarget' | 'reject' | 'signal' | 'reportRetry'>,
+  context: Pick<SinkContext<never>, 'checkTarget' | 'copyName' | 'reject' | 'signal' | 'reportRetry'>,
 ): Promise<SinkTask> {
-  const { reject, signal, reportRetry, checkTarget } = context
+  const { reject, signal, reportRetry, checkTarget, copyName = '' } = context
   const database = await openDatabase(plan.connection, 'write')
   const marks = new Map<string, TableMarks>()
-  const marksOf = (table: string): TableMarks => marks.getOrInsertComputed(table, () => new TableMarks(database, table))
+  const marksOf = (table: string): TableMarks =>
+    marks.getOrInsertComputed(table, () => new TableMarks(database, table, copyName))
   const checkTable = async (table: string, topic: string, isWriting: boolean): Promise<void> => {
     const inspect = isWriting ? inspectExistingTable : inspectTable
     const target = copyTargetOf(database, plan, table, marksOf(table), isWriting)
@@ -71,7 +72,11 @@ export async function openSink(
       await marks?.prepare()
       const check = (): Promise<void> => checkTable(row.table, record.topic, true)
       const columns = tables.columnsOf(row.table)
-      await writeInTransaction(database, plan, writable.splice(0), { reject: rejectEntry, check, marks, columns })
+      const hooks = { reject: rejectEntry, check, marks, columns }
+      await writeInTransaction(database, plan, writable.splice(0), hooks).catch((error: unknown) => {
+        if (marks === null) throw error
+        retryIfChanged(row.table, error)
+      })
     }
     const beforeCreate = (table: string): Promise<void> => checkTable(table, entries[0]!.record.topic, false)
     const tables = new Tables(database, { ...plan, isCopy: checkTarget !== undefined }, { flush, beforeCreate })
@@ -93,6 +98,7 @@ export async function openSink(
         await store(entries)
         retries.reset()
       } catch (error) {
+        if (error instanceof UnusableTargetError) throw error
         await retries.backOff(error)
         // The worker retries, so that it can give up the partition during an outage.
         throw new RetriableError((error as Error).message, { cause: error })
@@ -103,7 +109,7 @@ export async function openSink(
       try {
         await checkTable(foldName(database, plan, plan.tableOf(topic)), topic, false)
       } catch (error) {
-        if (error instanceof ConfigError) throw error
+        if (error instanceof ConfigError || error instanceof UnusableTargetError) throw error
         // Maintenance on the database must not fail a task that has nothing to write.
         await database.close().catch(() => {})
         throw new RetriableError((error as Error).message, { cause: error })
@@ -170,8 +176,9 @@ async function writeInTransaction(
   const mode = checksReplays ? 'insert' : plan.mode
   const write = (part: readonly Entry[], knownColumns: typeof columns | null = null): Promise<void> => {
     const rows = part.map(({ row }) => row)
-    const run = async (): Promise<void> => await database.write(buildStatements(database, mode, rows))
-    return marks === null ? run() : marks.write({ rows, run, knownColumns })
+    const run = async (ownColumns: readonly string[]): Promise<void> =>
+      await database.write(buildStatements(database, mode, rows, ownColumns))
+    return marks === null ? run([]) : marks.write({ rows, run, knownColumns })
   }
   // If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored.
   const bisect = async (part: readonly Entry[]): Promise<void> => {
@@ -207,7 +214,6 @@ async function writeInTransaction(
       return checked(() => write(entries))
     })
   } catch (error) {
-    if (marks !== null && lacksKey(error)) throw underRestore(entries[0]!.row.table, 'lost its key', error)
     if (database.failure(error) !== 'record') throw error
     await checked(async () => {
       // A copy advances even if all its records are rejected.

@@ -7,7 +7,7 @@ import type { LogIdentity } from '@ottla/client/log-position'
 import { PROGRESS_TABLE, type TargetClaim, type TargetEvidence, type TargetProgress } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import type { Database, Statement } from './database.ts'
-import { inspectExistingTable } from './table-state.ts'
+import { inspectExistingTable, retryIfChanged } from './table-state.ts'
 import { TableWitness, type WitnessedWrite } from './table-witness.ts'
 import { inTransaction } from './transactions.ts'
 
@@ -36,12 +36,12 @@ export class TableMarks {
   /** Why the progress cannot be stored, or null. undefined until `prepare`, and after a failed statement. */
   #refusal: Error | null | undefined
 
-  constructor(database: Database, table: string) {
+  constructor(database: Database, table: string, copyName: string) {
     this.#database = database
     this.#table = table
     this.#isSqlite = database.hasDynamicTypes === true
     this.#isMySql = database.ignoresCase && !this.#isSqlite
-    this.#witness = new TableWitness(database, table)
+    this.#witness = new TableWitness(database, table, copyName)
     const [name, schema = null] = this.#isSqlite ? [table] : table.split('.').toReversed()
     this.#name = [name!, schema]
     this.#progressTable = database.table(schema === null ? PROGRESS_TABLE : `${schema}.${PROGRESS_TABLE}`)
@@ -56,7 +56,10 @@ export class TableMarks {
         const lines = await this.#readComment().catch(retriable)
         return lines.find((line) => line.startsWith(CLAIM_PREFIX))?.slice(CLAIM_PREFIX.length) ?? null
       },
-      write: (text) => this.#writeClaim(text).catch(retriable),
+      write: (text) =>
+        this.#writeClaim(text)
+          .catch((error: unknown) => retryIfChanged(this.#table, error))
+          .catch(retriable),
     }
   }
 
@@ -69,7 +72,8 @@ export class TableMarks {
         if (!isWriting && (await this.prepare())) await inTransaction(this.#database, () => this.#verify())
         const instance = await this.#readInstance()
         if (await this.prepare()) return { instance, offsets: await this.#readOffsets(topicId) }
-        const remedy = "Let the sink's user create and write it, and drop it if it has other columns"
+        const remedy =
+          "Nor would it clear a column that the source drops. Let the sink's user create and write that table, and drop it if it has other columns"
         return { instance, problem: `it cannot use table ${PROGRESS_TABLE} (${this.#refusal!.message}). ${remedy}` }
       },
       advance: async (log, from, to) => {
@@ -81,7 +85,7 @@ export class TableMarks {
 
   /** Requires a transaction that has inspected the table. Writes to one table take turns, because of its witness. */
   async write(write: WitnessedWrite): Promise<void> {
-    if (this.#refusal) return await write.run()
+    if (this.#refusal) return await write.run([])
     await this.#store([...(await this.#renewWitness(write)), ...(this.#advance === null ? [] : [this.#advance])])
   }
 
@@ -203,6 +207,6 @@ export class TableMarks {
 
 /** Rethrows an error, for the worker to retry if it is transient. */
 export function asRetriable(database: Database, error: unknown): never {
-  if (database.failure(error) !== 'transient') throw error
+  if (error instanceof RetriableError || database.failure(error) !== 'transient') throw error
   throw new RetriableError((error as Error).message, { cause: error })
 }

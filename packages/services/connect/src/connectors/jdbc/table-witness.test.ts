@@ -9,7 +9,7 @@ import { CopyReceipts } from '../../worker/copy-receipts.ts'
 import { jdbcSink } from './sink.ts'
 
 /** A null amount deletes the row. */
-type Change = readonly [id: number | string, amount: number | null]
+type Change = readonly [id: number | string, amount: number | null, column?: string]
 
 const sink = jdbcSink as SinkConnector
 const range = (from: number, to: number, amount = 0): Change[] =>
@@ -48,6 +48,7 @@ async function startCopy(file: string, topicId: string, onCheck: (target: CopyTa
       'retry.backoff.ms': '0',
     }),
     name: 'copy',
+    copyName: topicId,
     signal: new AbortController().signal,
     props: {},
     reportRetry: () => {},
@@ -61,14 +62,14 @@ async function startCopy(file: string, topicId: string, onCheck: (target: CopyTa
     },
   })
   onTestFinished(() => task.close?.())
-  const recordOf = ([id, amount]: Change, partition: number): SinkRecord => ({
+  const recordOf = ([id, amount, column = 'amount']: Change, partition: number): SinkRecord => ({
     topic: 'rows',
     partition,
     offset: offset++,
     key: id,
     keySchema: { type: typeof id === 'string' ? 'string' : 'int32' },
-    value: amount === null ? null : { amount },
-    valueSchema: amount === null ? null : struct({ amount: { type: 'int32' } }),
+    value: amount === null ? null : { [column]: amount },
+    valueSchema: amount === null ? null : struct({ [column]: { type: 'int32' } }),
     headers: [],
     timestamp: 0,
   })
@@ -200,6 +201,23 @@ test.each([
   await copy.write([[1, 1]])
   database.exec(sql)
   expect(await copy.isIntact()).toBe(expected)
+})
+
+test('an upsert resets only the columns that its own copy has filled', async () => {
+  const { database, startCopy } = setUp('id int PRIMARY KEY, amount int, price int, note text')
+  const [first, second] = [await startCopy('first'), await startCopy('second')]
+  const expectRow = (row: object): void => expect(database.prepare('SELECT * FROM rows').all()).toEqual([row])
+  await first.write([[1, 5]])
+  database.exec(`UPDATE rows SET note = 'mine'`)
+  await second.write([[1, 7, 'price']])
+  expectRow({ id: 1, amount: 5, price: 7, note: 'mine' })
+  await first.write([[1, 8, 'price']])
+  expectRow({ id: 1, amount: null, price: 8, note: 'mine' })
+  database.exec('ALTER TABLE rows DROP amount')
+  await first.isIntact()
+  database.exec('ALTER TABLE rows ADD amount int; UPDATE rows SET amount = 1')
+  await first.write([[1, 9, 'price']])
+  expectRow({ id: 1, amount: 1, price: 9, note: 'mine' })
 })
 
 test.each(['before', 'after'])('a write is retried if its table vanishes just %s the check', async (moment) => {

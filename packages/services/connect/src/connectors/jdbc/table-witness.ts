@@ -28,6 +28,8 @@ const witnessSchema = v.object({
   presence: v.string(),
   /** Only those of the last written row, because a user may add or drop others. */
   columns: v.array(v.object({ name: v.string(), type: v.string(), digest: v.string() })),
+  /** By copy: the columns that it has ever filled from a schema's field. Nothing else tells them from a user's. */
+  ownColumns: v.optional(v.array(v.tuple([v.string(), v.array(v.string())]))),
 })
 const storedSchema = v.pipe(v.string(), v.parseJson(), witnessSchema)
 
@@ -38,7 +40,8 @@ const EMPTY: Witness = { recent: [], older: [], retiredCount: 0, deletedAtMs: {}
 
 export interface WitnessedWrite {
   readonly rows: readonly SinkRow[]
-  readonly run: () => Promise<void>
+  /** Gets the columns that the copy has filled, even if the source has dropped them since. */
+  readonly run: (ownColumns: readonly string[]) => Promise<void>
   /**
    * The columns as they were just before the transaction. With them, the witness takes shortcuts, and may reject the
    * write with an Inconclusive.
@@ -52,10 +55,12 @@ export class Inconclusive extends Error {}
 export class TableWitness {
   readonly #database: Database
   readonly #table: string
+  readonly #copyName: string
   /** True while writes end in rows that change nothing, as in a replay. */
   #comparesAll = false
 
-  constructor(database: Database, table: string) {
+  constructor(database: Database, table: string, copyName: string) {
+    this.#copyName = copyName
     this.#database = database
     this.#table = table
   }
@@ -94,12 +99,32 @@ export class TableWitness {
       }
     }
 
-    const { before, after, changed } = await this.#compare(keys, others, columns, write)
+    const owners = this.#ownersOf(parsed, rows, declared, isTentative)
+    const run = write && (() => write.run(owners.get(this.#copyName)!))
+    const { before, after, changed } = await this.#compare(keys, others, columns, run)
     if (rows.length > RECENT_KEYS) this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
     const isIntact = isConfirmed(old, describe(old, before, oldColumns))
     if ((isSampled && changed.length === 0) || (isTentative && !isIntact)) throw new Inconclusive()
     const next = describe(withoutExpiredKeys(withKeys(old, changed.slice(-RECENT_KEYS)), after), after, kept)
-    return { isIntact, text: JSON.stringify(next) }
+    return { isIntact, text: JSON.stringify({ ...next, ownColumns: [...owners] }) }
+  }
+
+  /** Forgets the columns that the table has lost, because a user may add others with their names. */
+  #ownersOf(
+    { ownColumns = [] }: Witness,
+    rows: readonly SinkRow[],
+    declared: readonly DeclaredColumn[],
+    isTentative: boolean,
+  ): Map<string, string[]> {
+    const writable = new Set(declared.flatMap(({ name, isGenerated }) => (isGenerated ? [] : name)))
+    // Another task may have added the column a moment ago.
+    if (isTentative && ownColumns.some(([, names]) => !writable.isSupersetOf(new Set(names)))) throw new Inconclusive()
+    const owners = new Map(ownColumns.map(([copy, names]) => [copy, names.filter((name) => writable.has(name))]))
+    const own = new Set(owners.get(this.#copyName))
+    for (const { nonKeyCells } of rows) {
+      for (const { column, schema } of nonKeyCells ?? []) if (schema !== null) own.add(column)
+    }
+    return owners.set(this.#copyName, [...own])
   }
 
   /** In the order of their last rows. The sample has the last keys, and deleted ones, which `others` cannot reveal. */
@@ -114,7 +139,7 @@ export class TableWitness {
   }
 
   /** Reads `keys` before and after the write. `others` are identified only if one of their rows has changed. */
-  async #compare(keys: RowKey[], others: RowKey[], columns: readonly string[], write: WitnessedWrite | null) {
+  async #compare(keys: RowKey[], others: RowKey[], columns: readonly string[], write: (() => Promise<void>) | null) {
     const [database, table] = [this.#database, this.#table]
     const readers = [
       hashReader(database, table, keys, columns),
@@ -141,11 +166,11 @@ export class TableWitness {
 async function readAround<T>(
   database: Database,
   read: () => Promise<T>,
-  write: WitnessedWrite | null,
+  write: (() => Promise<void>) | null,
 ): Promise<[T, T]> {
   if (write === null) return await read().then((found) => [found, found])
-  if (database.ignoresCase) return [await read(), await write.run().then(read)]
-  const steps = [read(), write.run(), database.query('SET CONSTRAINTS ALL IMMEDIATE'), read()] as const
+  if (database.ignoresCase) return [await read(), await write().then(read)]
+  const steps = [read(), write(), database.query('SET CONSTRAINTS ALL IMMEDIATE'), read()] as const
   const failed = (await Promise.allSettled(steps)).find((result) => result.status === 'rejected')
   if (failed !== undefined) throw failed.reason as Error
   return [await steps[0], await steps[3]]

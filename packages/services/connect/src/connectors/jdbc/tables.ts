@@ -108,10 +108,26 @@ export class Tables {
   /** Adds the likely columns, which a database may not name, and the remedy to the error for a prepared row. */
   explain(row: SinkRow, refusal: Error): Error {
     const mismatches = this.#mismatches(row)
-    if (mismatches.length === 0) return refusal
+    if (mismatches.length === 0) return this.#explainUnfilled(row, refusal)
     return new Error(`${refusal.message}. Possible cause: ${describe(row.table, mismatches)}. ${REMEDY}`, {
       cause: refusal,
     })
+  }
+
+  /** Each database names the required column that it has no value for. */
+  #explainUnfilled(row: SinkRow, refusal: Error): Error {
+    if (this.#rules.isCopy !== true || row.nonKeyCells === null) return refusal
+    const filled = new Set([...row.keys, ...row.nonKeyCells].map(({ column }) => column))
+    const isNamed = (name: string): boolean =>
+      [`"${name}"`, `'${name}'`, `.${name}`].some((text) => refusal.message.includes(text))
+    const column = this.columnsOf(row.table).find(
+      ({ name, isRequired }) => isRequired && !filled.has(name) && isNamed(name),
+    )
+    if (column === undefined) return refusal
+    return new Error(
+      `${refusal.message}. The record has no field for column ${column.name}. If the source has dropped it, drop it from table ${row.table} too, or make it nullable, and restart the sink`,
+      { cause: refusal },
+    )
   }
 
   get #checksTypes(): boolean {

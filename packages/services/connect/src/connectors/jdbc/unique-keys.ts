@@ -1,5 +1,5 @@
 /** The primary key and the unique indexes of a target table. */
-import { ConfigError } from '../../errors.ts'
+import { UnusableTargetError } from '../../errors.ts'
 import type { Database } from './database.ts'
 import type { SinkRow } from './sink-row.ts'
 import { inspectExistingTable } from './table-state.ts'
@@ -35,7 +35,7 @@ export async function listUniqueKeys(database: Database, table: string): Promise
   }))
 }
 
-/** Throws a ConfigError unless the row's key identifies a row of its table. MySQL would replace another row instead. */
+/** Rejects unless the row's key identifies a row of its table. MySQL would replace another row instead. */
 export async function checkCopyKey(database: Database, { table, keys }: SinkRow): Promise<void> {
   const textOf = (columns: readonly string[]): string =>
     columns
@@ -46,7 +46,7 @@ export async function checkCopyKey(database: Database, { table, keys }: SinkRow)
   if ((await listUniqueKeys(database, table)).some(({ columns }) => textOf(columns) === key)) return
   // A table that has just been dropped has no keys either.
   await inspectExistingTable(database, table)
-  throw new ConfigError(
+  throw new UnusableTargetError(
     `the topic's key (${key}) is not the primary key of table ${table}. Change its key or drop the table, and run \`ottla connect resync\` to copy all rows again`,
   )
 }
