@@ -97,8 +97,9 @@ export function capturedTableOf(types: TableTypes, declared: readonly Column[], 
       `the primary key does not match the topic's key, which is (${names}). Declare that key, or omit it`,
     )
   }
-  const type = structOf(rowFields.filter(({ name }) => !has(keyFields, name)))
-  return { key, value: type, isEnvelope, baseline: { type, ...since } }
+  const valueFields = rowFields.filter(({ name }) => !has(keyFields, name))
+  const baseline = { type: structOf([...keyFields, ...valueFields]), ...since }
+  return { key, value: structOf(valueFields), isEnvelope, baseline }
 }
 
 /** A declaration cannot express the precision of a time, so a column of the same type takes it from the schema. */

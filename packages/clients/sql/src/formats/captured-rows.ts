@@ -43,8 +43,29 @@ export function checkCapturedRow(
 export function checkCapturedKey(key: JsonObject, columns: readonly Column[], source: Source): void {
   const fields = Object.keys(key)
   if (fields.length === columns.length && fields.every((field) => findByName(columns, field) !== undefined)) return
-  throw new SqlError(
-    `a migration has changed the primary key to (${fields.join(', ')}) since ${source.name} was declared. Drop the declaration and its queries, and create them again`,
+  throw migrationError(`changed the primary key to (${fields.join(', ')})`, source)
+}
+
+/** Like `checkCapturedKey`, for a key that `mayBeMigrated`. `writerType` is that of its own schema. */
+export function checkCapturedKeyTypes(
+  key: JsonObject,
+  columns: readonly Column[],
+  source: Source,
+  writerType: SqlType,
+): void {
+  for (const field of Object.keys(key)) {
+    const column = findByName(columns, field)!
+    // The baselines of earlier releases lack the key, which may have been declared as text whatever its type.
+    const acceptsAnyKind = column.type.kind === 'STRING' && fieldType(source.baseline!.type, field) === ANY
+    const isSameKind = acceptsAnyKind || hasExpectedKind(fieldType(writerType, field), column, source)
+    if (isSameKind && fits(key, field, column)) continue
+    throw migrationError(`changed the type of primary key column ${column.name}`, source)
+  }
+}
+
+function migrationError(change: string, { name }: Source): SqlError {
+  return new SqlError(
+    `a migration has ${change} since ${name} was declared. Drop the declaration and its queries, and create them again`,
   )
 }
 
@@ -101,9 +122,7 @@ function withoutChangedColumns(
       ((affectsStar && select.items.some(isStar)) || mentionsColumn(select, [column.name.toUpperCase()]))
     ) {
       const change = field === undefined ? 'renamed or dropped' : 'changed the type of'
-      throw new SqlError(
-        `a migration has ${change} column ${column.name} since ${source.name} was declared. Drop the declaration and its queries, and create them again`,
-      )
+      throw migrationError(`${change} column ${column.name}`, source)
     }
     if (field !== undefined) result = { ...result, [field]: null }
   }

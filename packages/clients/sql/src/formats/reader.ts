@@ -17,9 +17,16 @@ import type { RawRecord, RecordReader } from '../run/records.ts'
 import { valueColumnsOf, withoutMasked } from '../run/tagged-columns.ts'
 import { coerce, coerceFields, reportingRounding } from '../types/coerce.ts'
 import { findByName, isNested, type SqlType, widestField } from '../types/type.ts'
-import { checkCapturedKey, checkCapturedRow, mayBeMigrated, refuseChangeEvent } from './captured-rows.ts'
+import {
+  checkCapturedKey,
+  checkCapturedKeyTypes,
+  checkCapturedRow,
+  mayBeMigrated,
+  refuseChangeEvent,
+} from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
-import { describeNonObject, type RowCheck, rowChecksOf } from './inferred-records.ts'
+import { describeNonObject, type RowCheck, rowChecksOf, usedFieldsOf } from './inferred-records.ts'
+import type { JsonFields } from './json-fields.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { embeddedTypeOf } from './schema-types.ts'
@@ -50,6 +57,7 @@ interface Input {
   readonly reader: RecordReader
   readonly onRounded: (message: string) => void
   readonly usedColumns: ReadContext['usedColumns']
+  readonly fields: ReadContext['fields']
 }
 
 export interface ReadContext {
@@ -57,6 +65,7 @@ export interface ReadContext {
   readonly reader: RecordReader
   readonly check: RowCheck | null
   readonly onLoss: LossHandler
+  readonly fields?: JsonFields | null | undefined
   /** For a reader that refuses masks: tags outside of these value columns are tolerated. */
   readonly usedColumns?: readonly string[] | null | undefined
 }
@@ -68,7 +77,8 @@ export function readContextsOf(
   reader: RecordReader,
   onLoss: LossHandler,
 ): ReadContext[] {
-  return rowChecksOf(select, sources).map((check, index) => ({ source: sources[index]!, reader, check, onLoss }))
+  const common = { reader, onLoss, fields: usedFieldsOf(select, sources) }
+  return rowChecksOf(select, sources).map((check, index) => ({ ...common, source: sources[index]!, check }))
 }
 
 /** Like `readContextsOf`, for a persistent query. */
@@ -91,7 +101,7 @@ export function copyContextsOf(
  */
 export function readRow(
   record: RawRecord,
-  { source, reader, check, onLoss, usedColumns }: ReadContext,
+  { source, reader, check, onLoss, usedColumns, fields }: ReadContext,
 ): Awaitable<Row | null> {
   let rounding: string | undefined
   const input: Input = {
@@ -100,6 +110,7 @@ export function readRow(
     record,
     reader,
     usedColumns,
+    fields,
     onRounded: (message) => void (rounding ??= message),
   }
   const locate = (problem: string): string =>
@@ -166,7 +177,7 @@ function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row,
 function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
   const { source, record, reader } = input
   const { headers } = record
-  if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
+  if (source.value.format === 'AUTO') return reader.fields(source.topic, bytes, headers, input.fields)
   const { value: columns, header: headerColumns } = input.columns
   return after(readValueColumns(input, columns, bytes), (values): Awaitable<Value> => {
     if (values === null || headerColumns.length === 0) return values
@@ -259,22 +270,25 @@ function readColumns(
     if (format === 'JSON' && Buffer.isBuffer(value) && isUnwrapped === true && columns[0]!.type.kind === 'STRING') {
       throw new BadRecord(`the ${part} is not UTF-8 text`)
     }
-    if (part === 'key' && isObject(value)) checkKeyFields(value, columns, source)
-    if (isUnwrapped === true) return all([part === 'key' ? bareKey(value, columns[0]!) : value])
-    if (!isObject(value)) {
+    const toColumns = (row: Value): JsonObject => {
+      if (isUnwrapped === true) return all([part === 'key' ? bareKey(row, columns[0]!) : row])
+      if (isObject(row)) return coerceFields(row, columns, '', unwrap)
       throw new BadRecord(
-        format === 'JSON' ? describeNonObject(part, value) : `the ${part} is not an object in the format ${format}`,
+        format === 'JSON' ? describeNonObject(part, row) : `the ${part} is not an object in the format ${format}`,
       )
     }
-    if (part === 'key' || source.isCaptured !== true) {
-      refuseChangeEvent(value, columns)
-      return coerceFields(value, columns, '', unwrap)
+    if (!isObject(value)) return toColumns(value)
+    if (part === 'key') checkKeyFields(value, columns, source)
+    if (source.isCaptured !== true || (part === 'value' && isUnwrapped === true)) {
+      if (isUnwrapped !== true) refuseChangeEvent(value, columns)
+      return toColumns(value)
     }
     const writerType = (): Awaitable<SqlType> =>
-      format === 'JSON' ? embeddedTypeOf((decoded as JsonObject)['schema']) : reader.schemaType(bytes, headers)
+      format === 'JSON' ? embeddedTypeOf((decoded as JsonObject)['schema']) : reader.schemaType(bytes, headers, part)
     return after(mayBeMigrated(source, record) ? writerType() : null, (type) => {
-      const row = checkCapturedRow(value, columns, source, type, reader.select)
-      return row && coerceFields(row, columns, '', unwrap)
+      if (part === 'key' && type !== null) checkCapturedKeyTypes(value, columns, source, type)
+      const row = part === 'key' ? value : checkCapturedRow(value, columns, source, type, reader.select)
+      return row && toColumns(row)
     })
   })
 }

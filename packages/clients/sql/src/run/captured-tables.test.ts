@@ -133,6 +133,31 @@ it.for([
   expect(await select(`drop table items; ${declare('items')} select sum(n) from items`)).toEqual(['[20]'])
 })
 
+it.for<[string, unknown, unknown, unknown, unknown[]]>([
+  ['text', 'int', 1, 'string', ['1', '01']],
+  ['a number', 'string', '1', 'int', [9, 10]],
+  ['a fraction', 'int', 1, decimal(5, 2), [Decimal.of('1.25'), Decimal.of('1.50')]],
+  ['a timestamp', { type: 'int', logicalType: 'date' }, 1, { type: 'long', logicalType: 'timestamp-millis' }, [5, 6]],
+])('stops reading a table whose primary key becomes %s', async ([, oldType, oldId, type, ids]) => {
+  const { kafka, script, table, select } = await setUp()
+  await script.run("set 'ottla.on.bad.record' = 'skip'; set 'ottla.on.inexact.value' = 'round'")
+  await table('items', { id: oldType }, { n: 'int' })({ id: oldId }, { n: 1 })
+  await script.run(declare('items'))
+  await kafka.admin().topics.delete('items')
+  await kafka.admin().topics.create({ name: 'items', partitions: 2 })
+  for (const id of ids) await table('items', { id: type }, { n: 'int' })({ id }, { n: 10 })
+  await expect(select('select sum(n) from items')).rejects.toThrow('has changed the type of primary key column ID')
+  expect(await select(`drop table items; ${declare('items')} select sum(n) from items`)).toEqual(['[20]'])
+})
+
+it('keeps reading a key that was declared with another type when the other columns change', async () => {
+  const { script, table, select } = await setUp()
+  await table('items', { id: 'string' }, { n: 'int' })({ id: '1' }, { n: 1 })
+  await script.run(declare('items', '(id int primary key)'))
+  await table('items', { id: 'string' }, { n: 'int', added: 'int' })({ id: '1' }, { n: 2, added: 0 })
+  expect(await select('select id, n from items')).toEqual(['[1,2]'])
+})
+
 it('notices a rollback, although the registry reuses the id of the earlier schema', async () => {
   const { script, table, select } = await setUp()
   const write = (column: string) => table('items', { id: 'int' }, { [column]: 'int' })({ id: 1 }, { [column]: 5 })

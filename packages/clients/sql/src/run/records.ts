@@ -23,6 +23,7 @@ import { decodeSchemaless } from '@ottla/schema/schemaless'
 import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { withDatabaseTypes } from '../formats/database-types.ts'
+import type { JsonFields } from '../formats/json-fields.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { digestOf } from '../functions/distinct-sets.ts'
@@ -111,6 +112,21 @@ export class RecordReader {
     })
   }
 
+  /** Like `value`, except that a plain object may come with only the fields that `selected` reads. */
+  fields(topic: string, bytes: Buffer, headers: RecordHeaders, selected?: JsonFields | null): Awaitable<Value> {
+    const isPlain =
+      selected != null &&
+      detectSchema(bytes, headers[headerName('value')]) === null &&
+      this.#hasNoMask(topic, headers)
+    return (isPlain ? selected.read(bytes) : null) ?? this.value(topic, bytes, headers)
+  }
+
+  /** False if that is not known yet. */
+  #hasNoMask(topic: string, headers: RecordHeaders): boolean {
+    const mask = this.#options.masks?.of({ topics: topicsOf({ topic, headers }), part: 'value', schema: null })
+    return mask === undefined || (!(mask instanceof Promise) && !mask.isNeeded)
+  }
+
   /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
   isMasked(topic: string, bytes: Buffer | null, headers: RecordHeaders, part: KeyOrValue): Awaitable<boolean> {
     const source = { topic, part, headers }
@@ -149,8 +165,8 @@ export class RecordReader {
   }
 
   /** The type of the schema of a value that was read. `ANY` if it has none. */
-  async schemaType(bytes: Buffer, headers: RecordHeaders): Promise<SqlType> {
-    const payload = detectSchema(bytes, headers[headerName('value')])
+  async schemaType(bytes: Buffer, headers: RecordHeaders, part: 'key' | 'value' = 'value'): Promise<SqlType> {
+    const payload = detectSchema(bytes, headers[headerName(part)])
     if (payload === null) return ANY
     const known = await this.#decoder.lookup(payload)
     if (known instanceof Error) return ANY
@@ -314,7 +330,7 @@ export class RecordReader {
 }
 
 /** The topic, and for a dead letter also its original topic. */
-function topicsOf({ topic, headers }: PayloadContext): string[] {
+function topicsOf({ topic, headers }: Pick<PayloadContext, 'topic' | 'headers'>): string[] {
   const lastValues = []
   for (const key in headers) lastValues.push({ key, value: [headers[key]].flat().at(-1) ?? null })
   const origin = lastValues.length === 0 ? null : originOf(lastValues)
