@@ -102,7 +102,15 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'client', 'schema'),
     tests: below('testing'),
-    entryPoints: ['/copy-check', '/erasure', '/hosted-topic', '/manifest', '/scan-sample', '/stale-rows'],
+    entryPoints: [
+      '/copy-check',
+      '/erasure',
+      '/hosted-topic',
+      '/manifest',
+      '/scan-sample',
+      '/stale-rows',
+      '/table-backlog',
+    ],
   },
   'service-kit': {
     level: 4,

@@ -8,6 +8,7 @@ import * as v from 'valibot'
 import { readOnlyReason } from '../store/read-only.ts'
 import { TopicStore } from '../store/topic-store.ts'
 import type { SwitchRecord } from '../switch-records.ts'
+import type { BacklogCheckpoint } from '../table-backlog.ts'
 
 export interface ManifestInput {
   readonly topic: string
@@ -88,6 +89,10 @@ export function rebuildCommand({ root, clearsOutputs }: PendingRebuild): string 
   return `\`ottla streams rebuild ${root}${clearsOutputs ? ' --clear-outputs' : ''}\``
 }
 
+export function describePendingRebuild(id: string, rebuild: PendingRebuild): string {
+  return `${id} is paused for a rebuild. If that was interrupted, run ${rebuildCommand(rebuild)}`
+}
+
 /** What a restore or a failover appends to the topic, before the application can start. See `inexact`. */
 export function inexactRecord(reason: string): SwitchRecord {
   return { key: 'inexact' satisfies keyof ManifestEntries, value: JSON.stringify(reason) }
@@ -120,11 +125,13 @@ export interface ManifestEntries {
   readonly hasCommitted: boolean
   /** The id of this topic when the manifest was recorded. If it has changed, so have the ids of all inputs. */
   readonly ownTopicId: string | null
-  /** Why a restore or a failover cannot vouch for the state and the results. No instance runs until a rebuild. */
+  /** Why the state and the results may be wrong, as after a restore. No instance runs until a rebuild. */
   readonly inexact: string | null
   readonly staleRows: StaleRows | null
   /** Where the last rebuild that emptied them has left the start of its outputs. */
   readonly truncatedOutputs: TopicOffsets
+  /** By topic, how far a SQL query has provably read its tables. */
+  readonly checkpoints: Readonly<Record<string, BacklogCheckpoint>>
   /** The current version of a SQL server's query. */
   readonly query?: unknown
 }
@@ -183,6 +190,10 @@ const EntriesSchema = v.object({
   inexact: v.nullish(v.string(), null),
   staleRows: v.nullish(v.object({ ends: topicOffsets, after: v.array(topicName), isDue: v.boolean() }), null),
   truncatedOutputs: v.nullish(topicOffsets, {}),
+  checkpoints: v.nullish(
+    v.record(topicName, v.object({ topicId: v.string(), atMs: v.number(), endOffsets: v.array(count) })),
+    {},
+  ),
   query: v.exactOptional(v.unknown()),
 })
 

@@ -28,6 +28,7 @@ import type { Topology } from '../topology/topology.ts'
 import { ClusterState } from './cluster-state.ts'
 import { IncompatibleChangeError } from './differences.ts'
 import { type DeploymentPlan, planDeployment } from './plan.ts'
+import { TableBacklogs } from './table-backlogs.ts'
 
 const RETRY_BACKOFF_MS = 1000
 const POLL_INTERVAL_MS = 5000
@@ -53,6 +54,7 @@ interface Running {
   readonly plan: DeploymentPlan
   readonly inputs: ReadonlyMap<string, TopicInfo>
   readonly staleRows: StaleRows | null
+  readonly backlogs: TableBacklogs
 }
 
 export class Deployment {
@@ -195,6 +197,8 @@ export class Deployment {
     if (isNewLayout && !previous.isReset && (await cluster.hasMembers())) {
       return 'the instances of another version to stop'
     }
+    const backlogs = new TableBacklogs(kafka, applicationId, this.#store, plan.manifest.inputs)
+    if (!(await backlogs.checkStart(recorded))) return 'nothing'
     const reports = { name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS, changedConfigs: {} }
     // Topics come first, because a recorded store without a changelog counts as lost.
     await createInternalTopics(kafka, applicationId, [...plan.topics, ...(hasReports ? [reports] : [])])
@@ -205,7 +209,7 @@ export class Deployment {
     }
     const ownTopicId = await this.#ownTopicId()
     if (ownTopicId !== recorded.ownTopicId) await this.#store.write('ownTopicId', ownTopicId)
-    return { plan, inputs, staleRows }
+    return { plan, inputs, staleRows, backlogs }
   }
 
   async #record(manifest: Manifest, previous: Manifest | null): Promise<void> {
@@ -271,6 +275,7 @@ export class Deployment {
     for (let hasCommitted = false; ; this.#rejections = []) {
       hasCommitted ||= (await this.#recordFirstCommit(signal).catch(ignore)) === true
       await sleep(clock, coalescedMs(clock, POLL_INTERVAL_MS), signal)
+      if (!signal.aborted) await this.#running!.backlogs.check(signal).catch(ignore)
       if (signal.aborted || (await this.isCurrent(signal).catch(ignore)) === false) return
     }
   }
