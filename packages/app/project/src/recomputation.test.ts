@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { output, removeScratch, run, scratchDir } from '@ottla/cli/test-support'
-import { Kafka } from '@ottla/client'
+import { Kafka, readRanges } from '@ottla/client'
 import { findApplications, ManifestStore } from '@ottla/platform'
 import { startKafka } from '@ottla/testing'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
@@ -39,7 +39,7 @@ async function expectRows(table: string, expected: string[]): Promise<void> {
 }
 
 async function setUp(): Promise<{ kafka: Kafka; id: string }> {
-  const cluster = await startKafka({ connect: true, sql: true })
+  const cluster = await startKafka({ connect: true, sql: true, config: { 'log.cleaner.backoff.ms': '100' } })
   const kafka = new Kafka({ brokers: cluster.brokers })
   onTestFinished(async () => {
     await kafka.close()
@@ -115,6 +115,45 @@ it('does not ask for a rebuild that has just been made', async () => {
   expect((await apply(sums('sum(amount) as total'))).err).toContain('No changes')
 }, 60_000)
 
+it('stops a query that may have missed deletes while it was paused, until it is rebuilt', async () => {
+  const { kafka, id } = await setUp()
+  await output('sql', 'pause all')
+  await kafka.producer().send('payments', { key: embedded({ id: 1 }), value: null })
+  const value = embedded({ id: 2, customer: 2, amount: 25 })
+  await kafka.producer().send('payments', { key: embedded({ id: 2 }), value })
+  const configs = ['delete.retention.ms=1', 'segment.ms=1', 'max.compaction.lag.ms=1', 'min.cleanable.dirty.ratio=0']
+  await output('topic', 'config', 'payments', ...configs)
+  const hasTombstone = async (): Promise<boolean> => {
+    await kafka.producer().send('payments', { key: embedded({ id: 2 }), value })
+    let hasOldRecords = false
+    await readRanges(kafka, await kafka.admin().offsets.ranges('payments'), async (records) => {
+      hasOldRecords ||= records.some(({ offset }) => offset <= 2)
+      return null
+    })
+    return hasOldRecords
+  }
+  await expect.poll(hasTombstone, { ...SOON, interval: 500 }).toBe(false)
+  await output('sql', 'resume all')
+  await expect
+    .poll(() => output('sql', 'show queries'), { timeout: 10_000 })
+    .toMatch(/ERROR[^]*further behind than delete.retention.ms of topic payments[^]*streams rebuild/)
+  await output('topic', 'config', 'payments', 'delete.retention.ms=60000')
+  await output('streams', 'rebuild', id, '--clear-outputs', '--yes')
+  await expectRows('sums', ['2,25'])
+}, 90_000)
+
+it('continues a paused query if compaction has removed only records that it has processed', async () => {
+  const { kafka } = await setUp()
+  await kafka.producer().send('payments', { key: embedded({ id: 1 }), value: null })
+  await expectRows('sums', ['2,20'])
+  await output('sql', 'pause all')
+  await output('topic', 'config', 'payments', 'delete.retention.ms=1', 'cleanup.policy=compact,delete')
+  await kafka.admin().topics.deleteRecords([{ topic: 'payments', partition: 0, offset: 3 }])
+  await kafka.producer().send('payments', { key: embedded({ id: 2 }), value: null })
+  await output('sql', 'resume all')
+  await expectRows('sums', [])
+}, 60_000)
+
 it('rebuilds a table without consent for its copy, but not for other readers', async () => {
   const { kafka, id } = await setUp()
   const file = join(scratchDir(), 'reports.db')
@@ -122,10 +161,40 @@ it('rebuilds a table without consent for its copy, but not for other readers', a
   reports.exec('PRAGMA journal_mode = WAL')
   await output('connect', 'create', `sqlite:${file}`, '--topics', 'SUMS', '--name', 'copy')
   await expect.poll(() => reports.prepare('SELECT total FROM sums').all().length, SOON).toBe(2)
+  expect(await apply(sums('sum(amount) * 2 as total'))).toMatchObject({ code: 0 })
+  await expectRows('sums', ['1,20', '2,40'])
   const rebuild = () => run('streams', 'rebuild', id, '--clear-outputs', '--yes')
   const { code, err } = await rebuild()
   expect(err).toMatch(/warning: .*again: connect-copy/)
   expect(code).toBe(0)
   await kafka.admin().groups.commit('connect-mailer', await kafka.admin().offsets.list('SUMS', 'end'))
   expect((await rebuild()).err).toContain('again: connect-mailer. If they tolerate that')
+}, 60_000)
+
+it('refuses an edit that would repeat rows to other readers, unless the statement allows it', async () => {
+  const { kafka } = await setUp()
+  await kafka.admin().groups.commit('mailer', await kafka.admin().offsets.list('SUMS', 'end'))
+  const edited = sums('sum(amount) * 2 as total')
+  const { code, err } = await apply(edited)
+  expect(err).toMatch(/again: mailer.*set 'ottla.allow.reprocessing' = 'true'/)
+  expect(code).toBe(1)
+  await expectRows('sums', ['1,10', '2,20'])
+  expect(await apply("set 'ottla.allow.reprocessing' = 'true';", edited)).toMatchObject({ code: 0 })
+  await expectRows('sums', ['1,20', '2,40'])
+}, 60_000)
+
+it('refuses an edit if it could not delete the rows of the old text', async () => {
+  const { kafka } = await setUp()
+  await kafka.producer().send('SUMS', { key: '{"CUSTOMER":9}', value: '{"TOTAL":1}' })
+  expect((await apply(sums('sum(amount) * 2 as total'))).err).toContain('would keep the rows that have no new result')
+}, 60_000)
+
+it('reports a query whose recomputation was interrupted', async () => {
+  const { kafka, id } = await setUp()
+  await new ManifestStore(kafka, id).write('rebuild', { root: id, clearsOutputs: false })
+  await expect
+    .poll(() => output('sql', 'show queries'), { timeout: 12_000 })
+    .toMatch(/ERROR[^]*paused for a rebuild[^]*ottla streams rebuild/)
+  await output('streams', 'rebuild', id, '--yes', '--no-wait')
+  expect(await output('sql', 'show queries')).not.toContain('ERROR')
 }, 60_000)

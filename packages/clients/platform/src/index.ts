@@ -16,6 +16,7 @@ export {
 export {
   applicationOfManifest,
   couldBeInternal,
+  describePendingRebuild,
   inexactRecord,
   type Manifest,
   ManifestStore,
@@ -29,6 +30,7 @@ export {
 export { executeRebuild } from './applications/rebuild.ts'
 export { isStart, planRebuild, type RebuildPlan, type RebuildSubject, subjectOf } from './applications/rebuild-plan.ts'
 export { followRebuild } from './applications/rebuild-progress.ts'
+export { describeRepeatingGroups, findHarmedGroups, type RepeatingGroup } from './applications/repeating-groups.ts'
 export { parseReport, type StreamsReport } from './applications/reports.ts'
 export { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'

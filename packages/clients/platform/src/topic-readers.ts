@@ -1,7 +1,7 @@
 /** Which groups read which topics. */
 
 import { pushAll } from '@ottla/base/arrays'
-import { type Kafka, KafkaError, partial } from '@ottla/client'
+import { type Kafka, partial } from '@ottla/client'
 
 export interface ReaderGroup {
   readonly group: string
@@ -15,11 +15,22 @@ const CONSUMER_PROTOCOL_TYPES: ReadonlySet<string> = new Set(['', 'consumer', 's
 
 /** The groups that the user may describe, by topic and sorted by id. Rejects with KafkaError. */
 export async function readersOfTopics(kafka: Kafka): Promise<Map<string, ReaderGroup[]>> {
+  return Map.groupBy((await findReaders(kafka)).readers, ({ topic }) => topic)
+}
+
+/** Examines `groupIds`, or else all consumer groups. `hidden` are those that the user may not describe. */
+export async function findReaders(
+  kafka: Kafka,
+  groupIds?: readonly string[],
+): Promise<{ readers: (ReaderGroup & { topic: string })[]; hidden: string[] }> {
   const { groups } = kafka.admin()
+  const hidden: string[] = []
   const fetchSubscriptions = async (group: string): Promise<(ReaderGroup & { topic: string })[]> => {
     const { succeeded, failed } = await partial(groups.describe(group))
     for (const error of failed.values()) {
-      if (!isHidden(error)) throw error
+      // A user with DESCRIBE for the cluster can list groups without the permission to describe them.
+      if (error.code === 'GROUP_AUTHORIZATION_FAILED') hidden.push(group)
+      else if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
     }
     if (succeeded.length === 0) return []
     const { state, members } = succeeded[0]!
@@ -32,17 +43,14 @@ export async function readersOfTopics(kafka: Kafka): Promise<Map<string, ReaderG
       return { topic, group, clientIds: [...new Set(clientIds)].sort() }
     })
   }
-  const ids = (await groups.list())
-    .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
-    .map((group) => group.groupId)
+  const ids =
+    groupIds ??
+    (await groups.list())
+      .filter(({ protocolType }) => CONSUMER_PROTOCOL_TYPES.has(protocolType))
+      .map((group) => group.groupId)
   const subscriptions: (ReaderGroup & { topic: string })[] = []
   for (let at = 0; at < ids.length; at += DESCRIBE_CONCURRENCY) {
     pushAll(subscriptions, (await Promise.all(ids.slice(at, at + DESCRIBE_CONCURRENCY).map(fetchSubscriptions))).flat())
   }
-  return Map.groupBy(subscriptions, ({ topic }) => topic)
-}
-
-/** A user with DESCRIBE for the cluster can list groups without the permission to describe them. */
-function isHidden(error: unknown): boolean {
-  return error instanceof KafkaError && ['GROUP_ID_NOT_FOUND', 'GROUP_AUTHORIZATION_FAILED'].includes(error.code)
+  return { readers: subscriptions, hidden }
 }

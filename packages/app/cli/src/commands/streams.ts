@@ -1,11 +1,14 @@
 /** `ottla streams`: recomputes applications and persistent queries. `reset` is kafka-streams-application-reset. */
 
-import { type Kafka, partial, type ResetTarget } from '@ottla/client'
+import { type Kafka, type ResetTarget } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import {
+  describePendingRebuild,
+  describeRepeatingGroups,
   describeStopped,
   executeRebuild,
   findApplications,
+  findHarmedGroups,
   followRebuild,
   isStart,
   ManifestStore,
@@ -13,8 +16,6 @@ import {
   planRebuild,
   type RebuildPlan,
   type RebuildSubject,
-  readersOfTopics,
-  rebuildCommand,
   subjectOf,
 } from '@ottla/platform'
 import type { Command } from 'commander'
@@ -27,7 +28,6 @@ import { addOutputOptions, type OutputOptions, print, printNote, printRows } fro
 import { Progress } from '../output/progress.ts'
 import { withTopicSuggestions } from '../output/suggest.ts'
 import { type TopicOptions, undeclaredSubject } from '../streams/application-topics.ts'
-import { findTableCopyGroups } from '../streams/table-copy-groups.ts'
 import { printResetPlan } from './group.ts'
 
 interface RebuildOptions extends ClusterOptions, TopicOptions, ConfirmOptions, ImpactOptions {
@@ -122,8 +122,7 @@ async function list(kafka: Kafka, { output }: OutputOptions): Promise<void> {
     OUTPUTS: (row) => row.outputs,
   })
   for (const { id, rebuild } of declared) {
-    if (rebuild === null) continue
-    printNote(`${id} is paused for a rebuild. If that was interrupted, run ${rebuildCommand(rebuild)}`)
+    if (rebuild !== null) printNote(describePendingRebuild(id, rebuild))
   }
   for (const line of describeStopped({ declared, undeclared })) printNote(line)
   if (undeclared.length > 0) printNote(`Without a readable manifest: ${undeclared.map(({ id }) => id).join(', ')}`)
@@ -194,10 +193,7 @@ async function run(
   }
 }
 
-/**
- * Resolves to what the confirmation must add. After a restore or a failover, the readers of a table need its corrected
- * rows, and only repeated events need consent: the user's answer, or else the option.
- */
+/** Resolves to what the confirmation must add. For inexact results, the user's answer can replace the option. */
 async function checkRepeatingGroups(
   kafka: Kafka,
   { repeatingGroups }: RebuildPlan,
@@ -205,35 +201,17 @@ async function checkRepeatingGroups(
   { allowReprocessing, yes }: RebuildOptions,
 ): Promise<string> {
   if (repeatingGroups.length === 0) return ''
-  const effectOn = (groups: readonly string[]): string =>
-    `these consumer groups would process the results again: ${groups.join(', ')}`
   if (allowReprocessing !== true && (!isInexact || yes === true)) {
-    const copies = await findTableCopyGroups(kafka)
-    const others = repeatingGroups.filter((group) => !copies.includes(group))
-    const harmed = isInexact ? await readersOfEvents(kafka, others) : others
+    const harmed = await findHarmedGroups(kafka, repeatingGroups, isInexact)
     if (harmed.length > 0) {
       throw new CliError(
-        `nothing was changed, because ${effectOn(harmed)}. If they tolerate that, add --allow-reprocessing. Otherwise, compute the results under another application id, with other outputs`,
+        `nothing was changed, because ${describeRepeatingGroups(harmed)}. If they tolerate that, add --allow-reprocessing. Otherwise, compute the results under another application id, with other outputs`,
       )
     }
   }
-  printNote(`warning: ${effectOn(repeatingGroups)}`)
-  return `, and ${effectOn(repeatingGroups)}`
-}
-
-/** Those of the groups that read a topic which is not known to be compacted. */
-async function readersOfEvents(kafka: Kafka, groups: readonly string[]): Promise<string[]> {
-  const found = new Set<string>()
-  for (const [name, readers] of await readersOfTopics(kafka)) {
-    const own = readers.filter(({ group }) => groups.includes(group))
-    if (own.length === 0) continue
-    const { succeeded } = await partial(
-      kafka.admin().configs.describe({ type: 'topic', name }, { keys: ['cleanup.policy'] }),
-    )
-    if (succeeded[0]?.entries[0]?.value?.includes('compact') === true) continue
-    for (const { group } of own) found.add(group)
-  }
-  return [...found]
+  const effect = describeRepeatingGroups(repeatingGroups)
+  printNote(`warning: ${effect}`)
+  return `, and ${effect}`
 }
 
 /** The topic options override the manifest where it cannot know, such as a table that a custom processor keeps. */

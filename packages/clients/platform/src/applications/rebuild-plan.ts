@@ -2,7 +2,6 @@
 import { maxOf } from '@ottla/base/arrays'
 import { isSqlGroup } from '@ottla/base/system-topics'
 import type { Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
-import { readersOfTopics } from '../topic-readers.ts'
 import {
   type Applications,
   combine,
@@ -23,6 +22,7 @@ import {
   rebuildCommand,
 } from './manifest.ts'
 import { findOthersRecord } from './other-writers.ts'
+import { findRepeatingGroups, type RepeatingGroup } from './repeating-groups.ts'
 
 /** What a rebuild needs to know. For an application without a manifest, the user supplies it. */
 export interface RebuildSubject {
@@ -38,6 +38,8 @@ export interface RebuildOptions {
   /** Where streams start. Tables always start at their beginning. */
   readonly from: ResetTarget
   readonly clearsOutputs: boolean
+  /** The client of the user for whom a service plans. It may be able to describe further groups. */
+  readonly user?: Kafka
 }
 
 export interface PlannedRebuild extends RebuildSubject {
@@ -58,7 +60,7 @@ export interface RebuildPlan extends Impact {
   /** True if keeping the outputs is a problem for an application downstream. */
   readonly needsClearedOutputs: boolean
   /** The consumer groups that would process results again. Only their owners know whether that does harm. */
-  readonly repeatingGroups: readonly string[]
+  readonly repeatingGroups: readonly RepeatingGroup[]
 }
 
 const START: ResetTarget = { to: 'start' }
@@ -137,7 +139,7 @@ export async function planRebuild(
     applications,
     ...cleared,
     needsClearedOutputs,
-    repeatingGroups: downstream.groups,
+    repeatingGroups: await findRepeatingGroups(kafka, all, downstream.written, options.user),
     ...combine([...impacts, downstream]),
   }
 }
@@ -266,7 +268,7 @@ async function checkOutputs(
     reconciled,
     kept,
   }: Readonly<Record<'truncated' | 'tombstoned' | 'reconciled' | 'kept', readonly string[]>>,
-): Promise<Impact & { readonly groups: readonly string[] }> {
+): Promise<Impact & { readonly written: readonly string[] }> {
   const ids = subjects.map(({ id }) => id)
   const effects = [
     ...kept.map(
@@ -285,13 +287,9 @@ async function checkOutputs(
     ),
   ]
   const repeats = await impactOfRepeats(kafka, all, [...kept, ...tombstoned, ...reconciled], ids)
-  const written = [...truncated, ...repeats.topics]
-  const readers = written.length === 0 ? null : await readersOfTopics(kafka)
-  const applicationIds = [...all.declared, ...all.undeclared].map(({ id }) => id)
-  const groups = written.flatMap((topic) => readers?.get(topic) ?? []).map(({ group }) => group)
   return {
     ...combine([{ effects, problems: [] }, ...truncated.map((topic) => undeclaredReaders(all, topic, ids)), repeats]),
-    groups: [...new Set(groups)].filter((group) => !applicationIds.includes(group)),
+    written: [...truncated, ...repeats.topics],
   }
 }
 

@@ -31,6 +31,8 @@ export interface Environment extends Tolerances {
   readonly start?: Start | undefined
   /** Shows and copies classified fields, if the user has the permission. */
   readonly unmask?: boolean
+  /** Lets an edit recompute a table although consumer groups would receive its rows again. */
+  readonly allowsReprocessing?: boolean
   /** For new persistent queries: the time between commits, and the size of the record cache. */
   readonly commitIntervalMs?: number | undefined
   readonly cacheBytes?: number | undefined
@@ -98,6 +100,9 @@ const SETTINGS: Readonly<Record<string, (name: string, value: string | null) => 
     if (value === null) return { disabledRules: undefined }
     return { disabledRules: parseChoice(name, value, ['used', 'all']) === 'all' ? ['prune-columns'] : [] }
   },
+  'ottla.allow.reprocessing': (name, value) => ({
+    allowsReprocessing: parseChoice(name, value, ['true', 'false']) === 'true',
+  }),
   'ottla.unmask': (name, value) => ({ unmask: parseChoice(name, value, ['true', 'false']) === 'true' }),
   ...Object.fromEntries(
     Object.entries(TOLERANCES).map(([tolerance, { setting, value: tolerant }]) => [

@@ -3,7 +3,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { backoffMs, type Clock, type CpuQuota, coalescedMs, type Logger, type Random, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
-import { ManifestStore } from '@ottla/platform'
+import { describePendingRebuild, ManifestStore } from '@ottla/platform'
 import {
   cleanUp,
   type Environment,
@@ -72,6 +72,8 @@ class Runner {
   needsDecision = false
   /** Whether `error` is the `inexact` entry of its manifest, which a rebuild removes. */
   awaitsRebuild = false
+  /** Whether its last attempt to start has found a rebuild in progress. */
+  isHeld = false
   readonly problems: string[]
   readonly losses: Record<Loss, number>
   readonly #options: RunnersOptions
@@ -162,6 +164,12 @@ class Runner {
     }
   }
 
+  async #beforeStart(onProblem: Environment['onProblem']): Promise<void> {
+    const { kafka } = this.#options.environment()
+    await storeQuery(kafka, this.query, onProblem)
+    this.isHeld = (await new ManifestStore(kafka, this.applicationId).read()).rebuild !== null
+  }
+
   async #run(query: PersistentQuery, principal: string, accounts: Accounts): Promise<void> {
     const { environment, peers, sessionTimeoutMs, authorizer, cpuOf, directory, numStandbyReplicas } = this.#options
     await authorizer.authorize(query)
@@ -194,7 +202,7 @@ class Runner {
         taskPool: this.#options.taskPool,
         ...(directory && { stateDir: directory.pathOf(query.applicationId) }),
         onStateChange: accounts.memory.resize,
-        beforeStart: () => storeQuery(environment().kafka, query, onProblem),
+        beforeStart: () => this.#beforeStart(onProblem),
         mayProcess: () => {
           accounts.memory.check()
           return cpu?.isExceeded !== true
@@ -293,19 +301,24 @@ export class Runners {
     return this.#runners.get(id) ?? { running: null, error: null, problems: [], losses: NO_LOSSES }
   }
 
-  /** The ids of the queries whose error asks for a rebuild that has been made. They keep it until they catch up. */
-  async findRebuilt(): Promise<Set<string>> {
+  /**
+   * By query id, what the manifests say instead of a runner's `error`: that it waits for a rebuild to finish, or null
+   * if it has had the rebuild for which it asks. It keeps that error until it catches up.
+   */
+  async fetchRebuildErrors(): Promise<Map<string, string | null>> {
     const { kafka } = this.#options.environment()
-    const ids = new Set<string>()
-    for (const [id, { applicationId, error, awaitsRebuild }] of this.#runners) {
-      if (error === null || !awaitsRebuild) continue
+    const errors = new Map<string, string | null>()
+    for (const [id, { applicationId, error, awaitsRebuild, isHeld }] of this.#runners) {
+      const asksForRebuild = error !== null && awaitsRebuild
+      if (!asksForRebuild && !isHeld) continue
       // The list of queries is needed most during an outage, so the error then stands.
       const store = new ManifestStore(kafka, applicationId)
       const entries = await store.read({ totalTimeoutMs: MANIFEST_TIMEOUT_MS }).catch(() => null)
       if (entries === null) break
-      if (entries.inexact === null && entries.rebuild === null) ids.add(id)
+      if (entries.rebuild !== null) errors.set(id, describePendingRebuild(id, entries.rebuild))
+      else if (asksForRebuild && entries.inexact === null) errors.set(id, null)
     }
-    return ids
+    return errors
   }
 
   /** True if a query that writes `topic`, directly or through others, has stopped at a record or awaits a rebuild. */

@@ -28,11 +28,11 @@ export async function inspectionResponse(
   const rights = await Rights.of(call.caller.kafka, topicsIn(all))
   const shown = filterVisible(all, rights)
   const lags = await fetchLags(shown.type === 'queries' ? shown.queries : [], call.server.options.kafka)
-  const rebuilt = await runners.findRebuilt()
+  const rebuildErrors = await runners.fetchRebuildErrors()
   const infoOf = (query: PersistentQuery): QueryInfo => {
     const { id, statement, sink, sources, applicationId } = query
     const { error: lastError, problems, losses } = runners.stateOf(id)
-    const failure = rebuilt.has(id) ? null : lastError
+    const failure = rebuildErrors.has(id) ? (rebuildErrors.get(id) ?? null) : lastError
     const { state, error } = statusOf(query, failure, rights)
     const maySeeCounts = call.caller.id === '' || sources.every(({ topic }) => rights.mayRead(topic))
     // Error messages can contain record values.
