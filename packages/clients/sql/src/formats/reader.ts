@@ -25,8 +25,7 @@ import {
   refuseChangeEvent,
 } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
-import { describeNonObject, type RowCheck, rowChecksOf, usedFieldsOf } from './inferred-records.ts'
-import type { JsonFields } from './json-fields.ts'
+import { describeNonObject, type RowCheck, rowChecksOf } from './inferred-records.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { embeddedTypeOf } from './schema-types.ts'
@@ -57,7 +56,6 @@ interface Input {
   readonly reader: RecordReader
   readonly onRounded: (message: string) => void
   readonly usedColumns: ReadContext['usedColumns']
-  readonly fields: ReadContext['fields']
 }
 
 export interface ReadContext {
@@ -65,7 +63,6 @@ export interface ReadContext {
   readonly reader: RecordReader
   readonly check: RowCheck | null
   readonly onLoss: LossHandler
-  readonly fields?: JsonFields | null | undefined
   /** For a reader that refuses masks: tags outside of these value columns are tolerated. */
   readonly usedColumns?: readonly string[] | null | undefined
 }
@@ -77,8 +74,7 @@ export function readContextsOf(
   reader: RecordReader,
   onLoss: LossHandler,
 ): ReadContext[] {
-  const common = { reader, onLoss, fields: usedFieldsOf(select, sources) }
-  return rowChecksOf(select, sources).map((check, index) => ({ ...common, source: sources[index]!, check }))
+  return rowChecksOf(select, sources).map((check, index) => ({ source: sources[index]!, reader, check, onLoss }))
 }
 
 /** Like `readContextsOf`, for a persistent query. */
@@ -101,7 +97,7 @@ export function copyContextsOf(
  */
 export function readRow(
   record: RawRecord,
-  { source, reader, check, onLoss, usedColumns, fields }: ReadContext,
+  { source, reader, check, onLoss, usedColumns }: ReadContext,
 ): Awaitable<Row | null> {
   let rounding: string | undefined
   const input: Input = {
@@ -110,7 +106,6 @@ export function readRow(
     record,
     reader,
     usedColumns,
-    fields,
     onRounded: (message) => void (rounding ??= message),
   }
   const locate = (problem: string): string =>
@@ -177,7 +172,7 @@ function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row,
 function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
   const { source, record, reader } = input
   const { headers } = record
-  if (source.value.format === 'AUTO') return reader.fields(source.topic, bytes, headers, input.fields)
+  if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
   const { value: columns, header: headerColumns } = input.columns
   return after(readValueColumns(input, columns, bytes), (values): Awaitable<Value> => {
     if (values === null || headerColumns.length === 0) return values

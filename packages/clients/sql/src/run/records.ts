@@ -23,7 +23,6 @@ import { decodeSchemaless } from '@ottla/schema/schemaless'
 import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { withDatabaseTypes } from '../formats/database-types.ts'
-import type { JsonFields } from '../formats/json-fields.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { digestOf } from '../functions/distinct-sets.ts'
@@ -110,21 +109,6 @@ export class RecordReader {
       if (value !== undefined) return value
       return after(this.#maskOf(source, null), (mask) => (mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)))
     })
-  }
-
-  /** Like `value`, except that a plain object may come with only the fields that `selected` reads. */
-  fields(topic: string, bytes: Buffer, headers: RecordHeaders, selected?: JsonFields | null): Awaitable<Value> {
-    const isPlain =
-      selected != null &&
-      detectSchema(bytes, headers[headerName('value')]) === null &&
-      this.#hasNoMask(topic, headers)
-    return (isPlain ? selected.read(bytes) : null) ?? this.value(topic, bytes, headers)
-  }
-
-  /** False if that is not known yet. */
-  #hasNoMask(topic: string, headers: RecordHeaders): boolean {
-    const mask = this.#options.masks?.of({ topics: topicsOf({ topic, headers }), part: 'value', schema: null })
-    return mask === undefined || (!(mask instanceof Promise) && !mask.isNeeded)
   }
 
   /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
@@ -330,7 +314,7 @@ export class RecordReader {
 }
 
 /** The topic, and for a dead letter also its original topic. */
-function topicsOf({ topic, headers }: Pick<PayloadContext, 'topic' | 'headers'>): string[] {
+function topicsOf({ topic, headers }: PayloadContext): string[] {
   const lastValues = []
   for (const key in headers) lastValues.push({ key, value: [headers[key]].flat().at(-1) ?? null })
   const origin = lastValues.length === 0 ? null : originOf(lastValues)
