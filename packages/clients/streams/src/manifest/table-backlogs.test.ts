@@ -1,0 +1,37 @@
+import { Kafka } from '@ottla/client'
+import { ManifestStore } from '@ottla/platform/manifest'
+import { startKafka } from '@ottla/testing'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { TableBacklogs } from './table-backlogs.ts'
+
+const ID = 'sql-SUMS-0000abcd'
+const TWO_HOURS_MS = 7_200_000
+
+test.for([
+  { when: 'records have gone', policy: 'compact,delete', startOffset: 2, isInexact: true },
+  { when: 'no record has gone', policy: 'compact,delete', startOffset: 0, isInexact: false },
+  { when: 'the topic is not compacted', policy: 'delete', startOffset: 2, isInexact: false },
+])('checks a running query that has caught up too late, when $when', async ({ policy, startOffset, isInexact }) => {
+  await using server = await startKafka({ config: { 'log.message.timestamp.after.max.ms': `${2 * TWO_HOURS_MS}` } })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const { topics, groups } = kafka.admin()
+  const configs = { 'cleanup.policy': policy, 'delete.retention.ms': '1000' }
+  await topics.create({ name: 'rows', partitions: 1, configs })
+  const store = new ManifestStore(kafka, ID)
+  const stores = { stores: [], keyedStores: [], orderedStores: [] }
+  const input = { topic: 'rows', topicId: 'id', roles: ['table'], partitions: 1, startOffsets: [0], ...stores } as const
+  const backlogs = new TableBacklogs(kafka, ID, store, [input])
+  expect(await backlogs.checkStart(await store.read())).toBe(true)
+
+  for (const value of ['old', null, 'new']) await kafka.producer().send('rows', { key: 'k', value })
+  await topics.deleteRecords([{ topic: 'rows', partition: 0, offset: startOffset }])
+  await groups.commit(ID, [{ topic: 'rows', partition: 0, offset: 3 }])
+  const { clock } = kafka.engine.world
+  const now = vi.spyOn(clock, 'now').mockReturnValue(clock.now() + TWO_HOURS_MS)
+  onTestFinished(() => now.mockRestore())
+  await backlogs.check(new AbortController().signal)
+
+  const { inexact, checkpoints } = await store.read()
+  expect(inexact !== null).toBe(isInexact)
+  expect(checkpoints['rows']?.endOffsets).toEqual(isInexact ? undefined : [3])
+})
