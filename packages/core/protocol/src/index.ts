@@ -67,6 +67,17 @@ export * from './headers.ts'
 export * from './interpreter/index.ts'
 export * from './keyed-records.ts'
 export {
+  decodeMachine,
+  excludeEachOther,
+  MACHINE_NAME_KEY,
+  type Machine,
+  machineTags,
+  maxReplicationFactor,
+  type OnMachine,
+  SHARED_REPLICAS_ADVICE,
+  SHARED_REPLICAS_KEY,
+} from './machines.ts'
+export {
   type AnyMessageType,
   checkVersion,
   decodeMessage,

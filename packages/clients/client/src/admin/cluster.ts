@@ -19,6 +19,7 @@ import {
   decodeDataLosses,
   decodeDiskSpeed,
   decodeFormerLosses,
+  decodeMachine,
   decodeOffsetTag,
   decodeReplicaCondition,
   ErrorCode,
@@ -55,6 +56,8 @@ export interface ClusterDescription {
   readonly brokers: readonly (BrokerInfo & {
     /** A fenced broker leads no partitions. Only brokers from 4.0 on list fenced ones. */
     readonly isFenced: boolean
+    /** Only if the broker has declared its machine, as those of `ottla start --brokers` do. */
+    readonly machine?: { readonly name: string; readonly allowsSharedReplicas: boolean }
   })[]
 }
 
@@ -154,7 +157,14 @@ export class Cluster {
     }
     const { clusterId, controllerId } = response
     const brokers = response.brokers
-      .map(({ brokerId: id, host, port, rack, isFenced }) => ({ id, host, port, rack, isFenced }))
+      .map(({ brokerId: id, host, port, rack, isFenced, unknownTags }) => ({
+        id,
+        host,
+        port,
+        rack,
+        isFenced,
+        ...decodeMachine(unknownTags),
+      }))
       .sort((a, b) => a.id - b.id)
     return { clusterId, controllerId, brokers }
   }

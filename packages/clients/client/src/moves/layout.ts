@@ -39,7 +39,9 @@ export async function fetchLayout(admin: Admin): Promise<ClusterLayout> {
       return { ...placed, replicas: without(move.adding), movingTo: without(move.removing) }
     }),
   )
-  const brokers = cluster.brokers.map(({ id, rack, host }) => planBrokerOf({ id, rack, host }, reports.get(id)))
+  const brokers = cluster.brokers.map(({ id, rack, host, machine }) =>
+    planBrokerOf({ id, rack, host, machine }, reports.get(id)),
+  )
   const unlisted = new Set(partitions.flatMap(({ replicas }) => replicas))
   for (const { id } of brokers) unlisted.delete(id)
   // Older clusters do not list fenced brokers, which must not be mistaken for unregistered ones.
@@ -51,7 +53,7 @@ export async function fetchLayout(admin: Admin): Promise<ClusterLayout> {
 
 /** A broker without a report is unavailable. */
 export function planBrokerOf(
-  broker: Pick<PlanBroker, 'id' | 'rack' | 'host'>,
+  broker: Pick<PlanBroker, 'id' | 'rack' | 'host' | 'machine'>,
   report: BrokerReport | undefined,
 ): PlanBroker {
   const { isCordoned = false, directories = [] } = report ?? {}

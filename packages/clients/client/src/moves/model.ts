@@ -1,10 +1,11 @@
 /** The input and output of the move planner. */
+import { type OnMachine } from '@ottla/protocol'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 
-export interface PlanBroker {
+export interface PlanBroker extends OnMachine {
   readonly id: number
   readonly rack: string | null
-  /** Brokers with the same rack and host are taken to share a machine. */
+  /** Without a declared machine, the plan prefers to separate brokers that have the same rack and host. */
   readonly host: string
   /** False if it is fenced, shutting down, or has a slow disk. It then receives no replicas or leaderships. */
   readonly isAvailable: boolean

@@ -1,5 +1,6 @@
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
+import { maxReplicationFactor } from '@ottla/protocol'
 
 const BROKER_WAIT_TIMEOUT_MS = 30_000
 const POLL_INTERVAL_MS = 500
@@ -13,15 +14,15 @@ export async function cappedReplicationFactor(kafka: Kafka, topic: string, desir
   const { clock, logger } = kafka.engine.world
   const deadline = clock.monotonic() + BROKER_WAIT_TIMEOUT_MS
   for (let isFirst = true; ; isFirst = false) {
-    const { brokers } = await kafka.admin().cluster.describe()
-    if (brokers.length >= desired) return desired
+    const maxFactor = maxReplicationFactor((await kafka.admin().cluster.describe()).brokers)
+    if (maxFactor >= desired) return desired
     const defaultFactor = await probeDefaultFactor(kafka, topic)
     // The controller may already know more brokers than the broker that described the cluster.
-    if (defaultFactor !== 'too few brokers') return Math.min(desired, Math.max(brokers.length, defaultFactor))
+    if (defaultFactor !== 'too few brokers') return Math.min(desired, Math.max(maxFactor, defaultFactor))
     if (clock.monotonic() >= deadline) {
       throw new KafkaError(
         'INVALID_REPLICATION_FACTOR',
-        `Cannot create ${topic}, because the cluster has fewer brokers than its default.replication.factor. Start the other brokers, lower that setting, or create the topic yourself`,
+        `Cannot create ${topic}, because the cluster has fewer brokers or machines than its default.replication.factor. Start the other brokers, lower that setting, or create the topic yourself`,
       )
     }
     if (isFirst) logger.log('warn', 'waiting for more brokers before creating a topic', { topic })

@@ -20,6 +20,8 @@ import {
   ErrorCode,
   encodeRecoveryReport,
   errorInfo,
+  type Machine,
+  machineTags,
   type RecoveryReport,
   SAFE_SHUTDOWN_FIELD,
   supportedFeatures,
@@ -46,6 +48,7 @@ export interface BrokerLifecycleOptions {
   readonly logDirs: readonly Uuid[]
   /** The last broker epoch, if the broker has lost no acknowledged record since. Otherwise -1. */
   readonly previousBrokerEpoch: number
+  readonly machine?: Machine | undefined
   /** Limits an unclean restart to the replicas in which recovery has found damage. */
   readonly recovery?: RecoveryReport | null
   /** Runs after the broker has read its registration, while it is still fenced. Must not reject. */
@@ -271,7 +274,8 @@ export class BrokerLifecycle {
   }
 
   #registration(): ReturnType<typeof createBrokerRegistrationRequest> {
-    const { broker, listeners, logDirs, previousBrokerEpoch, recovery = null } = this.#options
+    const { broker, listeners, logDirs, previousBrokerEpoch, recovery = null, machine } = this.#options
+    const tags = [...(recovery === null ? [] : [encodeRecoveryReport(recovery)]), ...machineTags(machine)]
     return createBrokerRegistrationRequest({
       brokerId: broker.id,
       clusterId: broker.clusterId,
@@ -285,7 +289,7 @@ export class BrokerLifecycle {
       rack: broker.config.text('broker.rack'),
       logDirs: [...logDirs],
       previousBrokerEpoch,
-      unknownTags: recovery === null ? null : [encodeRecoveryReport(recovery)],
+      unknownTags: tags.length === 0 ? null : tags,
     })
   }
 

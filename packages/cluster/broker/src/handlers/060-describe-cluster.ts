@@ -8,7 +8,8 @@
  * - v2: on request, the response also lists fenced brokers.
  * - Only in Ottla: a request with `SECURITY_CONTEXT_TAG` also gets its principal and the names of control resources.
  *   One with `BALANCER_TAG` gets the status of the balancer, and requires DESCRIBE on the cluster.
- *   With that permission, `HIDDEN_TOPICS_TAG` reveals whether Metadata omits any topic.
+ *   With that permission, `HIDDEN_TOPICS_TAG` reveals whether Metadata omits any topic. A broker that has declared
+ *   its machine is listed with it.
  */
 
 import type { SecurityContext } from '@ottla/base'
@@ -25,6 +26,7 @@ import {
   ErrorCode,
   encodeBalancerReport,
   HIDDEN_TOPICS_TAG,
+  machineTags,
   SECURITY_CONTEXT_TAG,
   type UnknownTag,
 } from '@ottla/protocol'
@@ -67,6 +69,7 @@ function describeCluster(request: DescribeClusterRequest, call: Call): DescribeC
       brokerId: registration.id,
       ...address,
       isFenced: registration.fenced,
+      unknownTags: registration.machine === undefined ? null : machineTags(registration.machine),
     })
   })
   return createDescribeClusterResponse({

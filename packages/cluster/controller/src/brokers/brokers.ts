@@ -22,11 +22,13 @@ import {
   createUnregisterBrokerRecord,
   createUnregisterControllerRecord,
   DIRECTORY_GENERATION_TAG,
+  decodeMachine,
   decodeOffsetTag,
   decodeRecoveryReport,
   ErrorCode,
   METADATA_VERSION_FEATURE,
   type MetadataRecord,
+  machineTags,
   requestsSafeShutdown,
 } from '@ottla/protocol'
 import { ControllerError } from '../controller-error.ts'
@@ -117,6 +119,7 @@ export class BrokerControl {
     const records: MetadataRecord[] = []
     if (existing !== undefined && !isSameIncarnation) pushAll(records, this.#changesOfRestart(request, existing))
     const brokerEpoch = isSameIncarnation ? existing.epoch : nextOffset
+    const { machine } = decodeMachine(request.unknownTags)
     const record = createRegisterBrokerRecord({
       brokerId: request.brokerId,
       incarnationId: request.incarnationId,
@@ -138,6 +141,7 @@ export class BrokerControl {
       fenced: isSameIncarnation ? existing.fenced : true,
       inControlledShutdown: isSameIncarnation && existing.inControlledShutdown,
       logDirs: this.#state.metadataVersion >= DIRECTORIES_SINCE ? [...request.logDirs] : [],
+      unknownTags: machine === undefined ? null : machineTags(machine),
     })
     records.push(versionedRecord('RegisterBrokerRecord', record, this.#state.metadataVersion))
     this.#startSession(request.brokerId, brokerEpoch).hasContact = true

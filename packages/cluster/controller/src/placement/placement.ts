@@ -1,17 +1,23 @@
 /**
  * Chooses the brokers for the replicas of new partitions. Round-robin over racks, and over the brokers of each rack,
  * balances leaders and followers. Unfenced brokers come before fenced ones. The first replica leads and is never on a
- * fenced broker.
+ * fenced broker. A broker is skipped if its machine already has a replica, unless it allows that and no other is left.
  *
  * The order is shuffled for each topic and after each round. With a fixed order, every partition that a broker leads
  * would have the same second replica, which would inherit all of them when that broker fails.
  */
 import { type Random } from '@ottla/base'
 import { maxOf, shuffle } from '@ottla/base/arrays'
-import { ErrorCode } from '@ottla/protocol'
+import {
+  ErrorCode,
+  excludeEachOther,
+  maxReplicationFactor,
+  type OnMachine,
+  SHARED_REPLICAS_ADVICE,
+} from '@ottla/protocol'
 import { ControllerError } from '../controller-error.ts'
 
-export interface UsableBroker {
+export interface UsableBroker extends OnMachine {
   readonly id: number
   readonly rack: string | null
   readonly fenced: boolean
@@ -50,23 +56,38 @@ function checkReplicationFactor(replicationFactor: number, brokers: readonly Usa
       `The target replication factor of ${replicationFactor} cannot be reached because only ${brokers.length} broker(s) are registered or some brokers have all their log directories cordoned.`,
     )
   }
+  if (replicationFactor > maxReplicationFactor(brokers)) {
+    const machines = new Set(brokers.map(machineKeyOf)).size
+    refuse(
+      `The target replication factor of ${replicationFactor} cannot be reached because the usable brokers run on only ${machines} machine(s). ${SHARED_REPLICAS_ADVICE}.`,
+    )
+  }
+}
+
+function machineKeyOf({ id, machine }: UsableBroker): string | number {
+  return machine?.name ?? id
+}
+
+/** Takes one broker from each machine in turn, so that skipping a used machine favors no broker. */
+function alternateMachines(brokers: readonly UsableBroker[]): UsableBroker[] {
+  return [...Map.groupBy(brokers, machineKeyOf).values()]
+    .flatMap((machine) => machine.map((broker, turn) => ({ broker, turn })))
+    .sort((a, b) => a.turn - b.turn)
+    .map(({ broker }) => broker)
 }
 
 /** Selects brokers round-robin, in a random order. */
 class Stripe {
-  readonly #ids: readonly number[]
+  readonly #brokers: readonly UsableBroker[]
   #offset = 0
-  #taken = 0
 
-  constructor(ids: readonly number[], random: Random) {
-    this.#ids = shuffle(
-      ids.toSorted((a, b) => a - b),
-      random,
-    )
+  constructor(brokers: readonly UsableBroker[], random: Random) {
+    const sorted = brokers.toSorted((a, b) => a.id - b.id)
+    this.#brokers = alternateMachines(shuffle(sorted, random))
   }
 
   get size(): number {
-    return this.#ids.length
+    return this.#brokers.length
   }
 
   /**
@@ -75,17 +96,19 @@ class Stripe {
    * lead. An extra step whenever the pattern would repeat includes them.
    */
   startPartition(index: number, rackCount: number): void {
-    if (this.#ids.length === 0) return
-    const divisor = greatestCommonDivisor(this.#ids.length, rackCount)
-    const period = (this.#ids.length * rackCount) / divisor
+    if (this.size === 0) return
+    const divisor = greatestCommonDivisor(this.size, rackCount)
+    const period = (this.size * rackCount) / divisor
     const extraSteps = Math.floor(index / period) % divisor
-    this.#taken = 0
     this.#offset = index + extraSteps
   }
 
-  next(): number | null {
-    if (this.#taken >= this.#ids.length) return null
-    return this.#ids[(this.#offset + this.#taken++) % this.#ids.length]!
+  next(isAllowed: (broker: UsableBroker) => boolean): UsableBroker | null {
+    for (let step = 0; step < this.size; step++) {
+      const broker = this.#brokers[(this.#offset + step) % this.size]!
+      if (isAllowed(broker)) return broker
+    }
+    return null
   }
 }
 
@@ -104,9 +127,12 @@ class Round {
     const byRack = Map.groupBy(brokers, ({ rack }) => rack)
     this.#racks = shuffle([...byRack.keys()].sort(byName), random).map((name) => {
       const rackBrokers = byRack.get(name)!
-      const ids = (fenced: boolean) =>
-        rackBrokers.filter((broker) => broker.fenced === fenced).map((broker) => broker.id)
-      return { unfenced: new Stripe(ids(false), random), fenced: new Stripe(ids(true), random) }
+      const stripe = (isFenced: boolean) =>
+        new Stripe(
+          rackBrokers.filter(({ fenced }) => fenced === isFenced),
+          random,
+        )
+      return { unfenced: stripe(false), fenced: stripe(true) }
     })
     this.#length = this.#racks.length * maxOf(this.#racks.map(({ unfenced }) => unfenced.size))
   }
@@ -123,20 +149,32 @@ class Round {
       rack.fenced.startPartition(index, count)
     }
     let at = index % count
-    const replicas: number[] = []
+    const replicas: UsableBroker[] = []
+    let maxPerMachine = 1
+    const isAllowed = (broker: UsableBroker): boolean => {
+      const neighbors = replicas.filter((other) => machineKeyOf(other) === machineKeyOf(broker))
+      return (
+        neighbors.length < maxPerMachine &&
+        !neighbors.some((other) => other === broker || excludeEachOther(other, broker))
+      )
+    }
     // Take the leader from the next rack that has an unfenced broker.
     while (replicas.length === 0) {
-      const leader = this.#racks[at]!.unfenced.next()
+      const leader = this.#racks[at]!.unfenced.next(isAllowed)
       if (leader !== null) replicas.push(leader)
       at = (at + 1) % count
     }
+    // This ends, because `checkReplicationFactor` has counted enough brokers that do not exclude each other.
+    let exhaustedRacks = 0
     while (replicas.length < replicationFactor) {
       const rack = this.#racks[at]!
-      const broker = rack.unfenced.next() ?? rack.fenced.next()
+      const broker = rack.unfenced.next(isAllowed) ?? rack.fenced.next(isAllowed)
       if (broker !== null) replicas.push(broker)
+      exhaustedRacks = broker === null ? exhaustedRacks + 1 : 0
+      if (exhaustedRacks === count) [maxPerMachine, exhaustedRacks] = [maxPerMachine + 1, 0]
       at = (at + 1) % count
     }
-    return replicas
+    return replicas.map(({ id }) => id)
   }
 }
 

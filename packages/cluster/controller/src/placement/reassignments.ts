@@ -133,9 +133,9 @@ export class ReassignmentControl {
     partition: PartitionRegistration,
     target: readonly number[],
   ): MetadataRecord | null {
-    checkReplicas(this.#state, target)
     // This reassignment supersedes an earlier one, whose added replicas are dropped unless only they are in sync.
     const before = without(partition.replicas, partition.addingReplicas)
+    checkReplicas(this.#state, target, before)
     if (target.length !== before.length) this.#options.topicPolicies?.checkReplicationFactor(topic.name, target.length)
     const isSafe = partition.isr.some((broker) => before.includes(broker) || target.includes(broker))
     const present = isSafe ? before : partition.replicas

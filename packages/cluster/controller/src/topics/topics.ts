@@ -280,7 +280,7 @@ export class TopicControl {
   #usableBrokers(): UsableBroker[] {
     return [...this.#state.brokers.values()]
       .filter((broker) => (broker.fenced || !broker.inControlledShutdown) && !isCordoned(broker))
-      .map(({ id, rack, fenced }) => ({ id, rack, fenced }))
+      .map(({ id, rack, machine, fenced }) => ({ id, rack, machine, fenced }))
   }
 
   #newTopicId(): Uuid {

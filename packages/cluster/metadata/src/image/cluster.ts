@@ -13,8 +13,11 @@ import {
   createRegisterBrokerRecord,
   createRegisterControllerRecord,
   DIRECTORY_GENERATION_TAG,
+  decodeMachine,
   decodeOffsetTag,
   encodeOffsetTag,
+  type Machine,
+  machineTags,
 } from '@ottla/protocol'
 import { type ImageWriter, sortedById } from './writer.ts'
 
@@ -40,6 +43,8 @@ export interface BrokerRegistration {
   readonly listeners: ReadonlyMap<string, Endpoint>
   readonly supportedFeatures: ReadonlyMap<string, VersionRange>
   readonly rack: string | null
+  /** Missing if the broker declared none, or registered with a controller that does not know machines. */
+  readonly machine?: Machine
   readonly fenced: boolean
   readonly inControlledShutdown: boolean
   readonly isMigratingZkBroker: boolean
@@ -106,6 +111,7 @@ export function brokerRegistrationOf(record: RegisterBrokerRecord): BrokerRegist
     listeners: new Map(record.endPoints.map((endpoint) => [endpoint.name, endpointOf(endpoint)])),
     supportedFeatures: new Map(record.features.map(rangeOf)),
     rack: record.rack,
+    ...decodeMachine(record.unknownTags),
     fenced: record.fenced,
     inControlledShutdown: record.inControlledShutdown,
     isMigratingZkBroker: record.isMigratingZkBroker,
@@ -148,6 +154,7 @@ export function controllerRegistrationOf(record: RegisterControllerRecord): Cont
 
 /** Converts a registration to a record, at the record version for the metadata version. */
 export function registerBrokerRecordOf(broker: BrokerRegistration, metadataVersion: number): RegisterBrokerRecord {
+  const tags = [...(directoryGenerationTags(broker.directoryGeneration) ?? []), ...machineTags(broker.machine)]
   return createRegisterBrokerRecord({
     brokerId: broker.id,
     isMigratingZkBroker: broker.isMigratingZkBroker,
@@ -163,7 +170,7 @@ export function registerBrokerRecordOf(broker: BrokerRegistration, metadataVersi
       metadataVersion >= CORDONED_DIRECTORIES_SINCE && broker.cordonedDirectories !== null
         ? [...broker.cordonedDirectories]
         : null,
-    unknownTags: directoryGenerationTags(broker.directoryGeneration),
+    unknownTags: tags.length === 0 ? null : tags,
   })
 }
 

@@ -14,6 +14,7 @@ import {
   ErrorCode,
   errorInfo,
   type MirrorTopicState,
+  maxReplicationFactor,
 } from '@ottla/protocol'
 import { configsOf } from '../world.ts'
 import type { SyncPass } from './sync-pass.ts'
@@ -138,14 +139,14 @@ async function createMirrorTopics(
   await pass.writeTopicStates(
     adoptable.map(({ name, id }) => [name, { mirror: pass.name, linkId, from, sourceClusterId, sourceTopicId: id }]),
   )
-  const brokers = metadata.image.cluster.brokers.size
+  const maxFactor = maxReplicationFactor(metadata.image.cluster.brokers.values())
   const defaultFactor = Number(metadata.configs.brokerValue('default.replication.factor'))
   const missing = adoptable.filter(({ name }) => metadata.image.topics.topic(name) === undefined)
   for (const batch of chunksOf(missing, TOPIC_BATCH_SIZE)) {
     const topics = batch.map(({ name, partitions }) => ({
       name,
       partitions: partitions.length,
-      replicationFactor: Math.max(defaultFactor, Math.min(partitions[0]?.replicas.length ?? 1, brokers)),
+      replicationFactor: Math.max(defaultFactor, Math.min(partitions[0]?.replicas.length ?? 1, maxFactor)),
       configs: Object.fromEntries(configs.get(name) ?? UNLIMITED_RETENTION_CONFIGS),
     }))
     const { failed } = await partial(pass.local.topics.create(topics, pass.call))

@@ -127,11 +127,11 @@ export class LoadMonitor {
       }
     }
     const brokers = Array.from(image.cluster.brokers.values(), (registration) => {
-      const { id, rack, listeners, inControlledShutdown } = registration
+      const { id, rack, machine, listeners, inControlledShutdown } = registration
       const host = listeners.get(config.interBrokerListenerName)?.host ?? ''
       // Its remaining disks must not be filled with the share of the failed one.
       const isExcluded = inControlledShutdown || reports.get(id)?.hasFailedDirectory === true
-      const reported = planBrokerOf({ id, rack, host }, isExcluded ? undefined : reports.get(id))
+      const reported = planBrokerOf({ id, rack, host, machine }, isExcluded ? undefined : reports.get(id))
       return { ...reported, isCordoned: reported.isCordoned || isCordoned(registration) }
     })
     return { layout: { brokers, partitions }, occupied, operatorMoves, operatorLagBytes, hasLostReplicas }

@@ -2,8 +2,10 @@
  * Finds internal topics that this cluster cannot create, because `server.properties` requires more replicas than there
  * are brokers. Kafka's default is three. Clients that need such a topic wait forever, without an error message.
  */
+
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
+import { maxReplicationFactor, SHARED_REPLICAS_ADVICE } from '@ottla/protocol'
 
 interface InternalTopic {
   readonly topic: string
@@ -42,8 +44,11 @@ const INTERNAL_TOPICS: readonly InternalTopic[] = [
 
 /** Returns a sentence for each internal topic that cannot be created, with the lines to add to `server.properties`. */
 export function replicationAdvice(config: BrokerConfig, image: MetadataImage): string[] {
-  const count = image.cluster.brokers.size
-  const brokers = count === 1 ? '1 broker' : `${count} brokers`
+  const registered = [...image.cluster.brokers.values()]
+  const count = maxReplicationFactor(registered)
+  const isStrict = registered.some(({ machine }) => machine?.allowsSharedReplicas === false)
+  const unit = isStrict ? 'machine' : 'broker'
+  const size = count === 1 ? `1 ${unit}` : `${count} ${unit}s`
   const advice: string[] = []
   for (const { topic, neededBy, replicationFactorKey, minIsrKey, feature } of INTERNAL_TOPICS) {
     const required = config.number(replicationFactorKey)
@@ -54,7 +59,7 @@ export function replicationAdvice(config: BrokerConfig, image: MetadataImage): s
       lines.push(`${minIsrKey}=${count}`)
     }
     advice.push(
-      `${neededBy} wait until ${required} brokers are running, because ${replicationFactorKey} is ${required}. If the cluster has only ${brokers}, add to server.properties: ${lines.join(' and ')}`,
+      `${neededBy} wait until ${required} ${unit}s are running, because ${replicationFactorKey} is ${required}. If the cluster has only ${size}, add to server.properties: ${lines.join(' and ')}${isStrict ? `. ${SHARED_REPLICAS_ADVICE}` : ''}`,
     )
   }
   return advice

@@ -23,6 +23,7 @@ import { requiresAuthentication } from '../security/listener-security.ts'
 import { DENIED_TOKEN_PRINCIPALS_KEY, DENY_LOCAL_USERS_KEY } from '../security/token-settings.ts'
 import { readFlag } from './flag.ts'
 import { METRICS_PORT_KEYS } from './http-ports.ts'
+import { MACHINE_KEYS, machineOf } from './machine.ts'
 import { REMOTE_CACHE_KEY, REMOTE_STORAGE_KEY, remoteStorageOf } from './remote-storage.ts'
 
 export interface NodeSettings {
@@ -102,6 +103,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   CONSOLE_READ_ONLY_KEY,
   REMOTE_STORAGE_KEY,
   REMOTE_CACHE_KEY,
+  ...MACHINE_KEYS,
   ...BALANCER_SETTING_KEYS,
 ])
 
@@ -123,6 +125,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   // The broker reads these settings itself.
   parseBalancerSettings(config.properties)
   readFlag(config, EVICT_DISCONNECTED_KEY)
+  machineOf(config)
   const searchBytesPerSecond = parseSearchLimit(SEARCH_LIMIT_KEY, config.properties.get(SEARCH_LIMIT_KEY))
   return {
     durability: durability as Durability,

@@ -17,6 +17,7 @@ import {
 import { LogManager } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import type { RecoveryReport } from '@ottla/protocol'
+import { machineOf } from '../config/machine.ts'
 import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
@@ -175,6 +176,7 @@ export class NodeBroker {
       random: world.random.fork('lifecycle'),
       listeners: listeners.advertised(config, canonicalHostname ?? 'localhost'),
       logDirs: registered.map(idOf),
+      machine: machineOf(config),
       previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
       recovery: recoveryReportOf(this.logs),
       registered: async () => {

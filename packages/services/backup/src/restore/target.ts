@@ -5,6 +5,7 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { topicConfigs } from '@ottla/metadata'
 import { Mirrors } from '@ottla/platform'
+import { maxReplicationFactor } from '@ottla/protocol'
 import { BackupError, type TopicSettings } from '../format.ts'
 import { listOffsets } from '../source.ts'
 import { CONCURRENCY, partitionName } from '../work.ts'
@@ -65,9 +66,11 @@ export async function adaptTopics(
       `this cluster has no tiered storage. These topics lose remote.* and local.retention.*, and keep all their records on the brokers' local disks: ${formatNames(tiered)}`,
     )
   }
-  const fewer = topics.filter(({ replicas }) => replicas > brokers.length).map(({ name }) => name)
+  const maxFactor = maxReplicationFactor(brokers)
+  const fewer = topics.filter(({ replicas }) => replicas > maxFactor).map(({ name }) => name)
   if (fewer.length > 0) {
-    warn(`this cluster has too few brokers, so these topics are restored with fewer replicas: ${formatNames(fewer)}`)
+    const lacking = maxFactor < brokers.length ? 'machines' : 'brokers'
+    warn(`this cluster has too few ${lacking}, so these topics are restored with fewer replicas: ${formatNames(fewer)}`)
   }
   return topics.map(({ name, partitions, replicas, configs }) => {
     const supported = Object.entries(configs).filter(([key]) => {
@@ -77,7 +80,7 @@ export async function adaptTopics(
     return {
       name,
       partitions: partitions.length,
-      replicationFactor: Math.min(brokers.length, Math.max(replicas, Number(brokerConfig!.entries[0]?.value ?? 1))),
+      replicationFactor: Math.min(maxFactor, Math.max(replicas, Number(brokerConfig!.entries[0]?.value ?? 1))),
       configs: {
         ...Object.fromEntries(supported),
         ...(retainsForever && { 'retention.ms': '-1', 'retention.bytes': '-1' }),

@@ -1,4 +1,5 @@
 import { type Admin, partial } from '@ottla/client'
+import { maxReplicationFactor } from '@ottla/protocol'
 
 const REPLICATION_FACTOR_CONFIG = 'share.coordinator.state.topic.replication.factor'
 
@@ -12,7 +13,7 @@ export async function shareGroupsUnavailableReason(admin: Admin): Promise<string
   const { succeeded } = await partial(admin.configs.describe([resource], { keys: [REPLICATION_FACTOR_CONFIG] }))
   const replicationFactor = succeeded[0]?.entries[0]?.value ?? null
   if (replicationFactor === null) return `the broker does not report its ${REPLICATION_FACTOR_CONFIG}`
-  return Number(replicationFactor) > brokers.length
+  return Number(replicationFactor) > maxReplicationFactor(brokers)
     ? `${REPLICATION_FACTOR_CONFIG} is ${replicationFactor}, and the cluster has fewer brokers`
     : null
 }

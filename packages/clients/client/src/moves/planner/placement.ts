@@ -1,5 +1,11 @@
 /** The assignment that a plan is building, and the constraints on changing it. */
-import { DEFAULT_MAX_DISK_USAGE, DISK_HEADROOM, replicaAssignmentError } from '@ottla/protocol'
+import {
+  DEFAULT_MAX_DISK_USAGE,
+  DISK_HEADROOM,
+  excludeEachOther,
+  type OnMachine,
+  replicaAssignmentError,
+} from '@ottla/protocol'
 import { type ClusterLayout, clientTraffic, type MoveReason, type PlacedPartition, type PlanGoals } from '../model.ts'
 import { BrokerDisks } from './broker-disks.ts'
 import { type Load, LoadTable } from './load-table.ts'
@@ -12,12 +18,13 @@ const SIMILAR_DISK_USAGE = 0.01
 const CLIENT_TRAFFIC_WEIGHT = 8
 const REPLICA_TRAFFIC_WEIGHT = 2
 
-export interface BrokerSlot {
+export interface BrokerSlot extends OnMachine {
   readonly id: number
   /** Its position in the load tables. */
   readonly index: number
   readonly rack: string | null
-  readonly machine: string
+  /** Equal for brokers that share a machine, or appear to. */
+  readonly location: string
   readonly disks: BrokerDisks
   readonly isAvailable: boolean
   readonly isDrained: boolean
@@ -50,7 +57,7 @@ export class Placement {
     this.maxDiskUsage = goals.maxDiskUsage ?? DEFAULT_MAX_DISK_USAGE
     const registered = new Map(brokers.map((broker) => [broker.id, broker]))
     const slots = [...brokerIds].map((id, index): BrokerSlot => {
-      const { rack = null, host = '', directories = [], isAvailable = false } = registered.get(id) ?? {}
+      const { rack = null, host = '', machine, directories = [], isAvailable = false } = registered.get(id) ?? {}
       const isDrained = goals.drain?.includes(id) === true
       const isAssignable = replicaAssignmentError([id], (brokerId) => registered.get(brokerId)) === null
       const isEligible = isAvailable && isAssignable && !isDrained
@@ -58,7 +65,8 @@ export class Placement {
         id,
         index,
         rack,
-        machine: JSON.stringify([rack, host]),
+        machine,
+        location: machine?.name ?? JSON.stringify([rack, host]),
         disks: new BrokerDisks(directories, this.maxDiskUsage),
         isAvailable,
         isDrained,
@@ -112,6 +120,7 @@ export class Placement {
   /** True if a move that is merely desirable harms neither fault tolerance nor the destination's disk. */
   canMove(entry: Entry, from: BrokerSlot, to: BrokerSlot): boolean {
     if (entry.target.includes(to) || isLagging(entry, to) || !this.canHold(entry, to)) return false
+    if (entry.target.some((other) => other !== from && excludeEachOther(other, to))) return false
     const isNoFuller = peakDirectoryUsage(entry, to) <= from.disks.finalUsage() + SIMILAR_DISK_USAGE
     if (!isNoFuller && !this.hasHeadroom(entry, to)) return false
     return separation(to, entry.target, from) >= separation(from, entry.target)
@@ -148,9 +157,9 @@ export const Separation = { SHARED_MACHINE: 0, SHARED_RACK: 1, OWN_RACK: 2 } as 
 export function separation(broker: BrokerSlot, replicas: readonly BrokerSlot[], leaving?: BrokerSlot): number {
   let result: number = Separation.OWN_RACK
   for (const other of replicas) {
-    if (other === broker || other === leaving || other.rack !== broker.rack) continue
-    if (other.machine === broker.machine) return Separation.SHARED_MACHINE
-    result = Separation.SHARED_RACK
+    if (other === broker || other === leaving) continue
+    if (other.location === broker.location) return Separation.SHARED_MACHINE
+    if (other.rack === broker.rack) result = Separation.SHARED_RACK
   }
   return result
 }

@@ -1,4 +1,5 @@
 /** The changes that take precedence over an even load. */
+import { excludeEachOther, SHARED_REPLICAS_ADVICE } from '@ottla/protocol'
 import { directoryName, nameOf, type PlanDirectory, type PlanProblem } from '../model.ts'
 import {
   type BrokerSlot,
@@ -40,10 +41,9 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
   const lagging = allowed.filter(({ id }) => !partition.isr.includes(id)).slice(0, surplus)
   const target = allowed.filter((broker) => !lagging.includes(broker))
   while (target.length > factor) target.splice(target.indexOf(mostDispensable(placement, entry, target)), 1)
+  const hasRoom = (broker: BrokerSlot): boolean => !target.includes(broker) && placement.canHold(entry, broker)
   while (target.length < factor) {
-    const candidates = placement.eligible.filter(
-      (broker) => !target.includes(broker) && placement.canHold(entry, broker),
-    )
+    const candidates = placement.eligible.filter((broker) => hasRoom(broker) && canJoin(broker, target))
     const broker = bestDestination(placement, entry, target, candidates)
     if (broker === null) break
     target.push(broker)
@@ -54,16 +54,22 @@ export function reassignReplicas(placement: Placement, entry: Entry, factor: num
     return null
   }
   const shortage = `${nameOf(partition)} needs ${factor} ${factor === 1 ? 'broker' : 'brokers'}, but only ${target.length} can hold it`
-  const message = `${shortage}. Add a broker, or check for brokers that are down, cordoned or full`
+  const message = placement.eligible.some(hasRoom)
+    ? `${shortage} on different machines. Add a machine. ${SHARED_REPLICAS_ADVICE}`
+    : `${shortage}. Add a broker, or check for brokers that are down, cordoned or full`
   const dead = entry.target.filter(
     (broker) => mustLeave(broker) && broker.isAssignable && isDown(broker) && !failed.includes(broker),
   )
   if (surplus > 0 || dead.length < missing) return { kind: 'no-broker', message }
   // One more live replica can make the partition writable again. The dead ones that stay preserve its factor.
-  if (target.some((broker) => !entry.target.includes(broker))) {
-    placement.assign(entry, [...target, ...dead.slice(0, missing)], 'drain')
-  }
+  const added = target.filter((broker) => !entry.target.includes(broker))
+  const staying = dead.filter((broker) => canJoin(broker, added)).slice(0, missing)
+  if (added.length > 0 && staying.length === missing) placement.assign(entry, [...target, ...staying], 'drain')
   return { kind: 'unreplaced', message }
+}
+
+function canJoin(broker: BrokerSlot, replicas: readonly BrokerSlot[]): boolean {
+  return !replicas.some((other) => excludeEachOther(other, broker))
 }
 
 /** Moves replicas that share a rack or a machine, if another one is free. */
