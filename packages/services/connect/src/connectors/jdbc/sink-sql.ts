@@ -73,18 +73,24 @@ class MultiRowInsert {
       this.#keys.add(key)
     }
     this.#valuesLength = length
-    this.#tuples.push(`(${values.map((value) => `$${this.#values.push(value)}`).join(', ')})`)
+    this.#tuples.push(values.map((value) => `$${this.#values.push(value)}`).join(', '))
     return true
   }
 
   build(ownColumns: readonly string[]): Statement {
     const keys = this.#first.keys.map(({ column }) => column)
     const others = this.#first.nonKeyCells!.map(({ column }) => column)
-    const columns = [...keys, ...others].map(quoteIdentifier).join(', ')
+    const reset = this.#isUpsert ? ownColumns.filter((name) => !keys.includes(name) && !others.includes(name)) : []
+    // Without the keyword, MariaDB gives a required column '' or 0 instead of failing. SQLite lacks it, and needs none.
+    const listed = this.#database.hasDynamicTypes === true ? [] : reset
+    const columns = [...keys, ...others, ...listed].map(quoteIdentifier).join(', ')
+    const tuples = this.#tuples.map((tuple) => `(${tuple}${', DEFAULT'.repeat(listed.length)})`)
     const override = this.#first.overridesIdentity === true ? ' OVERRIDING SYSTEM VALUE' : ''
-    const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns})${override} VALUES ${this.#tuples.join(', ')}`
-    const updated = [...new Set([...others, ...ownColumns])].filter((column) => !keys.includes(column))
-    return [this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, updated)}` : insert, this.#values]
+    const insert = `INSERT INTO ${this.#database.table(this.#first.table)} (${columns})${override} VALUES ${tuples.join(', ')}`
+    return [
+      this.#isUpsert ? `${insert} ${this.#database.onConflict(keys, [...others, ...reset])}` : insert,
+      this.#values,
+    ]
   }
 }
 

@@ -100,8 +100,7 @@ export class TableWitness {
     }
 
     const owners = this.#ownersOf(parsed, rows, declared, isTentative)
-    const run = write && (() => write.run(owners.get(this.#copyName)!))
-    const { before, after, changed } = await this.#compare(keys, others, columns, run)
+    const { before, after, changed } = await this.#compare(keys, others, columns, write, owners.get(this.#copyName)!)
     if (rows.length > RECENT_KEYS) this.#comparesAll = !sample.slice(-RECENT_KEYS).some((key) => changed.includes(key))
     const isIntact = isConfirmed(old, describe(old, before, oldColumns))
     if ((isSampled && changed.length === 0) || (isTentative && !isIntact)) throw new Inconclusive()
@@ -139,14 +138,24 @@ export class TableWitness {
   }
 
   /** Reads `keys` before and after the write. `others` are identified only if one of their rows has changed. */
-  async #compare(keys: RowKey[], others: RowKey[], columns: readonly string[], write: (() => Promise<void>) | null) {
+  async #compare(
+    keys: RowKey[],
+    others: RowKey[],
+    columns: readonly string[],
+    write: WitnessedWrite | null,
+    ownColumns: readonly string[],
+  ) {
     const [database, table] = [this.#database, this.#table]
     const readers = [
       hashReader(database, table, keys, columns),
       rowSetReader(database, table, others, columns),
     ] as const
     const read = () => Promise.all([readers[0](), readers[1]()])
-    const [[before, oldRows], [after, newRows]] = await readAround(database, read, write)
+    const [[before, oldRows], [after, newRows]] = await readAround(
+      database,
+      read,
+      write && (() => write.run(ownColumns)),
+    )
     const changed = keys.filter((key) => before.get(key)?.join() !== after.get(key)?.join())
     if (changed.length >= RECENT_KEYS || newRows.isSubsetOf(oldRows)) return { before, after, changed }
     const found = await hashReader(database, table, others, columns)()
