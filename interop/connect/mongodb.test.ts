@@ -453,6 +453,8 @@ test('a copy warns while it cannot check for a restore, and repairs one afterwar
   onTestFinished(server.stop)
   const data = { failCommands: ['aggregate'], errorCode: 115, appName: 'copy' }
   const fail = (mode: string) => server.client.db('admin').command({ configureFailPoint: 'failCommand', mode, data })
+  // The write that creates a collection has no file for its receipt.
+  await server.client.db('restored').createCollection('hidden')
   await expectRepair(server, 'hidden', async (worker) => {
     const restore = await dump(server.uri, 'hidden')
     await fail('alwaysOn')
