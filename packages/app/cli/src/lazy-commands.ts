@@ -205,6 +205,12 @@ const GROUPS: Readonly<Record<Group, readonly LazyCommand[]>> = {
       hidden: true,
       define: async () => (await import('./commands/container.ts')).container,
     },
+    {
+      name: 'supervised-broker',
+      description: 'runs one of the brokers of `ottla start --brokers`',
+      hidden: true,
+      define: async () => (await import('./machine/supervised-broker.ts')).supervisedBroker,
+    },
   ],
 }
 

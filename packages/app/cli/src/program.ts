@@ -145,6 +145,7 @@ function addStartCommand(root: Command): void {
     .description('starts a node from an Apache Kafka server.properties file')
     .requiredOption('-c, --config <file>', 'server.properties')
     .option('--override <key=value>', 'override a property from the file; may be repeated', collect, [])
+    .option('--brokers <count>', 'run this many brokers on this machine, to use more cores (default: 1)')
     .addHelpText(
       'after',
       `
@@ -162,8 +163,9 @@ Ottla-specific properties, set in the same file:
   ottla.console.search.bytes.per.second=50000000
                                         combined read rate of all console searches, or unlimited
 
-Example:
-  ottla start -c server.properties --override log.retention.hours=24`,
+Examples:
+  ottla start -c server.properties --override log.retention.hours=24
+  ottla start -c server.properties --brokers 4`,
     )
     .action(async (options: StartOptions) => await (await import('./commands/start.ts')).start(options))
 }

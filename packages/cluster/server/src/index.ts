@@ -10,6 +10,7 @@ export { NodeDisk } from '@ottla/io-node/disk'
 export { DEV_GROUPS, DEV_TIERING, type DevOptions, devProperties } from './config/dev-properties.ts'
 export { readFlag } from './config/flag.ts'
 export { httpAddressOf, type MetricsPortSettings, metricsPortOf } from './config/http-ports.ts'
+export { BROKER_COUNT_KEY, machineLayoutOf, PORT_STEP_KEY } from './config/machine.ts'
 export {
   nodeOidcSettingsOf,
   type OidcSettings,
@@ -44,9 +45,12 @@ export { lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'
 export {
   collectFamilies,
+  joinFamilies,
   type MetricFamily,
   PROMETHEUS_CONTENT_TYPE,
   prometheusText,
+  type RenderedFamilies,
+  renderFamilies,
   renderPrometheus,
 } from './observability/prometheus.ts'
 export { loadOptionalParts } from './roles/on-demand.ts'

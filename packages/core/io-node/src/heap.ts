@@ -5,7 +5,12 @@ import { getHeapStatistics } from 'node:v8'
  * larger than a small `--max-old-space-size`.
  */
 export function heapLimitBytes(): number {
+  return Math.min(getHeapStatistics().heap_size_limit, configuredHeapBytes() ?? Infinity)
+}
+
+/** The value of `--max-old-space-size`, or null. */
+export function configuredHeapBytes(): number | null {
   const flags = `${process.env['NODE_OPTIONS'] ?? ''} ${process.execArgv.join(' ')}`
   const mebibytes = [...flags.matchAll(/--max[-_]old[-_]space[-_]size=([1-9]\d*)/g)].at(-1)?.[1]
-  return Math.min(getHeapStatistics().heap_size_limit, Number(mebibytes ?? Infinity) * 1024 * 1024)
+  return mebibytes === undefined ? null : Number(mebibytes) * 1024 * 1024
 }

@@ -1,10 +1,12 @@
 /** Locates a container's data. Each Kafka image has its own default directory, and set-ups rely on it. */
+
 import { accessSync, constants, existsSync, readdirSync, statSync } from 'node:fs'
-import { join, resolve, sep } from 'node:path'
+import { dirname, join, resolve, sep } from 'node:path'
 import { type Logger, parseProperties } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
 import { parsePartitionDir } from '@ottla/log'
 import { METADATA_LOG_DIR } from '@ottla/raft'
+import { brokerIdOf } from '../machine/directories.ts'
 import { type DataSearch, fileId, searchForData } from './data-search.ts'
 import { readOptionalFile } from './environment.ts'
 import type { Mount } from './mounts.ts'
@@ -71,7 +73,8 @@ export class Volumes {
       .flatMap(({ found }) => found)
 
     for (const dir of new Set([...this.#defaults.filter(isFormatted), ...searches.flatMap(({ found }) => found)])) {
-      if (used.has(fileId(dir))) continue
+      // `ottla start` checks the directories of the machine's other brokers.
+      if (used.has(fileId(dir)) || (brokerIdOf(dir) !== null && used.has(fileId(dirname(dir))))) continue
       const owner = nodeIdIn(dir)
       const finding = `${dir} contains Kafka data of node ${owner}`
       const isSibling =

@@ -6,13 +6,13 @@ import { writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { flushCompileCache } from 'node:module'
 import type { AddressInfo } from 'node:net'
-import { Worker } from 'node:worker_threads'
 import { toRequestListener } from '@ottla/http'
 import type { ConsoleParentFunctions } from '../console/user-consoles.ts'
-import { handleOutputErrors, ignoreOutputErrors } from '../process/output.ts'
+import { handleOutputErrors } from '../process/output.ts'
 import type { Service } from '../services/lazy-service.ts'
-import { openChannel, type Remote } from './channel.ts'
+import type { Remote } from './channel.ts'
 import { type ChildFunctions, HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
+import { connectToParent } from './parent.ts'
 
 type OpenService = (settings: never, parent: Remote<ConsoleParentFunctions>) => Promise<Service>
 
@@ -25,10 +25,6 @@ const SERVICES: Readonly<Record<ServiceName, () => Promise<OpenService>>> = {
 }
 /** The parent already limits client headers, and then adds its own. */
 const MAX_HEADER_BYTES = 128 * 1024
-/** A separate thread detects the parent's exit even if the event loop is blocked. */
-const ORPHAN_WATCHDOG_SCRIPT = `setInterval(() => {
-  if (process.ppid !== require('node:worker_threads').workerData) process.kill(process.pid, 'SIGKILL')
-}, 500)`
 
 const [name, parentId] = process.argv.slice(2) as [ServiceName, string]
 let service: Service | null = null
@@ -49,19 +45,12 @@ async function open(token: string, settings: object): Promise<number> {
   return (server.address() as AddressInfo).port
 }
 
-const parent = openChannel<ConsoleParentFunctions & { heartbeat(): void }>(process, {
+handleOutputErrors()
+const parent = connectToParent<ConsoleParentFunctions>(Number(parentId), {
   open,
   notReady: async () => (await service?.notReady?.()) ?? null,
   releaseUser: async (user) => await service?.releaseUser?.(user),
   close: async () => await service?.close(),
 } satisfies ChildFunctions)
-setInterval(() => void parent.heartbeat().catch(() => {}), HEARTBEAT_MS)
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
-new Worker(ORPHAN_WATCHDOG_SCRIPT, { eval: true, workerData: Number(parentId) }).unref()
-// A terminal or systemd sends its signal to all processes. The parent then stops them in the right order. Without a
-// listener, SIGUSR1 opens the debugger.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => {})
-handleOutputErrors()
-ignoreOutputErrors()
 // If memory runs out, Linux kills this process and not the broker. Other systems have no such file.
 writeFile('/proc/self/oom_score_adj', '1000').catch(() => {})

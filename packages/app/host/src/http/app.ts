@@ -16,12 +16,11 @@ export function renderMetrics(metrics: MetricRegistry): Response {
 }
 
 /** Renders in time slices. Concurrent scrapes share one rendering. */
-function scrapeHandler(metrics: MetricRegistry, clock: Clock): () => Promise<Response> {
+function scrapeHandler({ metrics, scrape }: HttpOptions, clock: Clock): () => Promise<Response> {
+  const render = scrape ?? (() => TimeSlicer.of(clock).runSteps(renderPrometheus(metrics)))
   let rendering: Promise<Buffer[]> | null = null
   return async () => {
-    rendering ??= TimeSlicer.of(clock)
-      .runSteps(renderPrometheus(metrics))
-      .finally(() => (rendering = null))
+    rendering ??= render().finally(() => (rendering = null))
     const chunks = await rendering
     const { headers } = respond(200, PROMETHEUS_CONTENT_TYPE, '')
     headers.set('content-length', String(chunks.reduce((sum, { length }) => sum + length, 0)))
@@ -35,10 +34,10 @@ async function* inSlices(chunks: readonly Buffer[], clock: Clock): AsyncGenerato
 }
 
 export function serverListener(options: HttpOptions): RequestListener {
-  const { host, metrics, notHealthy, notReady, checkReader, fallback } = options
+  const { host, notHealthy, notReady, checkReader, fallback } = options
   const isLoopbackOnly = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const publicHosts = new Set(options.publicUrls?.map((url) => new URL(url).host))
-  const scrape = scrapeHandler(metrics, options.clock ?? new NodeClock())
+  const scrape = scrapeHandler(options, options.clock ?? new NodeClock())
   const app = createApp()
   app.onError((error) => (error instanceof HttpError ? errorResponse(error) : textResponse(500, 'the request failed')))
   app.get('/metrics', async ({ req, env }) => {
@@ -48,8 +47,8 @@ export function serverListener(options: HttpOptions): RequestListener {
     if (options.forwardsMetrics === true && fallback !== undefined) return await (await fallback()).fetch(req.raw, env)
     return (await checkReader?.(incoming)) ?? (await scrape())
   })
-  app.get('/healthz', () => {
-    const fault = notHealthy?.() ?? null
+  app.get('/healthz', async () => {
+    const fault = (await notHealthy?.()) ?? null
     return fault === null ? textResponse(200, 'ok') : textResponse(503, fault)
   })
   app.get('/readyz', async () => {

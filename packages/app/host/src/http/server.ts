@@ -33,10 +33,12 @@ export interface HttpOptions {
   /** Ports that the server must not use, because the node opens them later. */
   readonly reservedPorts?: ReadonlySet<number>
   readonly metrics: MetricRegistry
+  /** Renders `/metrics` in place of `metrics`. */
+  readonly scrape?: () => Promise<Buffer[]>
   /** Scrapes share the time slices of this clock's background work. */
   readonly clock?: Clock
   /** Liveness: returns null if the process is healthy, otherwise the reason. Default: always healthy. */
-  readonly notHealthy?: () => string | null
+  readonly notHealthy?: () => Readiness
   readonly notReady: () => Readiness
   /** True if the app authorizes and serves `/metrics` itself. */
   readonly forwardsMetrics?: boolean

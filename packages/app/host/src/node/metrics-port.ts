@@ -16,7 +16,7 @@ const MIN_TOKEN_LENGTH = 32
 /** Requests cause at most one read of the token file per interval. */
 const RELOAD_INTERVAL_MS = 1000
 
-interface MetricsPortOptions extends MetricsPortSettings, Pick<HttpOptions, 'notHealthy' | 'notReady'> {
+interface MetricsPortOptions extends MetricsPortSettings, Pick<HttpOptions, 'notHealthy' | 'notReady' | 'scrape'> {
   readonly clock: Clock
   readonly logger: Logger
   readonly metrics: MetricRegistry

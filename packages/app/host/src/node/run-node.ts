@@ -45,7 +45,25 @@ import { tuneGarbageCollector } from './garbage-collector.ts'
 
 const HTTP_ADDRESS_CONFIG = 'ottla.http.address'
 
+/** The health and metrics of all brokers of a machine. */
+export interface MachineStatus {
+  readonly notHealthy: () => Promise<string | null>
+  readonly notReady: () => Promise<string | null>
+  readonly scrape: () => Promise<Buffer[]>
+}
+
+/** For a node that another process starts and stops. */
+export interface Supervision {
+  /** Replaces signals. */
+  readonly shutdown: Pick<ShutdownSignal, 'requested' | 'close'>
+  /** Runs between the safe shutdown and the node's stop. */
+  readonly beforeClose: () => Promise<void>
+  /** What the HTTP ports report. null if another broker reports for the machine, and opens the metrics port. */
+  readonly status: MachineStatus | null
+}
+
 export interface RunOptions {
+  readonly supervision?: Supervision | undefined
   readonly config: BrokerConfig
   readonly clock: NodeClock
   readonly disk: Disk
@@ -78,10 +96,11 @@ export class RunningNode {
   readonly #http: HttpServer | null
   readonly #console: LazyConsole
   readonly #fatalError: Promise<Error>
-  readonly #shutdownSignal: ShutdownSignal
+  readonly #shutdownSignal: Supervision['shutdown']
   /** These services are clients of the node, so they must close first. */
   readonly #services: LazyService[] = []
   #metricsPort: HttpServer | null = null
+  #supervision: Supervision | undefined
   #stopExport: (() => void) | null = null
   #stopCertificateWatch: (() => void) | null = null
 
@@ -90,7 +109,7 @@ export class RunningNode {
     http: HttpServer | null,
     webConsole: LazyConsole,
     fatal: Promise<Error>,
-    stop: ShutdownSignal,
+    stop: Supervision['shutdown'],
   ) {
     this.node = node
     this.#http = http
@@ -109,7 +128,7 @@ export class RunningNode {
       onFatal = resolve
     })
     // After a signal during startup, the node stops as soon as it can do so cleanly.
-    const stop = new ShutdownSignal()
+    const stop = options.supervision?.shutdown ?? new ShutdownSignal()
     addProcessMetrics(options.metrics)
     const startupAbort = new AbortController()
     // A broker may wait for controllers that never start. A signal ends this wait.
@@ -160,6 +179,7 @@ export class RunningNode {
     }
     const running = new RunningNode(node, http, webConsole, fatal, stop)
     running.#metricsPort = metricsPort
+    running.#supervision = options.supervision
     running.#stopCertificateWatch = security.watchCertificates(options.metrics)
     running.#stopExport = await startExport(options, node)
     return running
@@ -171,6 +191,7 @@ export class RunningNode {
     const failed = why instanceof Error
     onStopping(failed ? errorText(why) : why)
     const outcome = failed ? why : await Promise.race([this.node.awaitSafeShutdown(), this.#fatalError])
+    await this.#supervision?.beforeClose()
     await this.close()
     return outcome instanceof Error ? 1 : 0
   }
@@ -220,7 +241,12 @@ function withRemedy(error: unknown, { remedies }: RunOptions): unknown {
   return remedy === null ? error : new CliError(`${errorText(error)}. ${remedy}`, { cause: error })
 }
 
-function probesOf(startedNode: () => KafkaNode | null): Pick<HttpOptions, 'notHealthy' | 'notReady'> {
+function probesOf(
+  supervision: Supervision | undefined,
+  startedNode: () => KafkaNode | null,
+): Pick<HttpOptions, 'notHealthy' | 'notReady' | 'scrape'> {
+  const status = supervision?.status
+  if (status != null) return { notHealthy: status.notHealthy, notReady: status.notReady, scrape: status.scrape }
   return {
     notHealthy: () => startedNode()?.notHealthy() ?? null,
     notReady: () => {
@@ -231,14 +257,14 @@ function probesOf(startedNode: () => KafkaNode | null): Pick<HttpOptions, 'notHe
 }
 
 async function openMetricsPortIfSet(
-  { config, clock, logger, metrics }: RunOptions,
+  { config, clock, logger, metrics, supervision }: RunOptions,
   startedNode: () => KafkaNode | null,
   security: RealSecurity,
 ): Promise<HttpServer | null> {
   const settings = metricsPortOf(config)
-  if (settings === null) return null
+  if (settings === null || supervision?.status === null) return null
   const { openMetricsPort } = await import('./metrics-port.ts')
-  return await openMetricsPort({ ...settings, ...probesOf(startedNode), clock, logger, metrics, security })
+  return await openMetricsPort({ ...settings, ...probesOf(supervision, startedNode), clock, logger, metrics, security })
 }
 
 async function openHttp(
@@ -269,7 +295,7 @@ async function openHttp(
       port: http.port,
       metrics,
       clock: options.clock,
-      ...probesOf(startedNode),
+      ...probesOf(options.supervision, startedNode),
       reservedPorts,
       mayUseOtherPort: options.mayUseOtherHttpPort,
       onKafkaClient,

@@ -1,5 +1,5 @@
 export { VERSION } from '@ottla/base'
 export { CliError, errorText } from './cli-error.ts'
-export { continueWithoutReader, handleOutputErrors } from './output.ts'
+export { continueWithoutReader, handleOutputErrors, ignoreOutputErrors } from './output.ts'
 export { devCommand, helpWithInvokedCommand, ottlaCommand, withInvokedCommand } from './own-command.ts'
 export { ShutdownSignal } from './shutdown-signal.ts'

@@ -236,7 +236,9 @@ ottla.http.allow.plaintext.passwords: Whether the console and /metrics accept pa
 ottla.http.trusted.proxies: The addresses and networks of proxies whose X-Forwarded-For header identifies the client, such as "127.0.0.1,10.0.0.0/8".
 ottla.ignore.stored.security.configs: Whether a broker starts despite stored security configs that it cannot apply. Default: false.
 ottla.machine.allow.shared.replicas: Whether this broker may hold a partition that another broker of its machine also holds, if no other machine is free. Default: false.
+ottla.machine.brokers: The number of brokers that "ottla start" runs from this file, at most 64. Its option --brokers sets this too. Default: 1.
 ottla.machine.name: The machine of this broker. Brokers with the same name never receive replicas of the same partition. Default: none, or "node-" and the node.id if the machine runs several brokers.
+ottla.machine.port.step: How far the ports of each further broker of a machine lie above those of the one before. Default: 100.
 ottla.max.broker.partitions: The number of replicas on a broker above which the controller refuses new topics and partitions with POLICY_VIOLATION. Reassignments and the brokers' internal topics are exempt, and Apache Kafka has no such limit. An empty replica takes about 30 kB, so lower it for brokers with less than 4 GB of memory. Default: 30000.
 ottla.max.producer.ids: The number of producer ids that a broker remembers, counting each once for every partition that it has written to. From 90% on, the writes of new idempotent and transactional producers fail with POLICY_VIOLATION, until others expire. Default: one for every 2 KiB of heap.
 ottla.metrics.address: The address (host:port) of a separate HTTPS port for metrics. It requires a certificate listener and a token file.

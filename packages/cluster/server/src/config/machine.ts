@@ -3,7 +3,19 @@ import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { MACHINE_NAME_KEY, type Machine, SHARED_REPLICAS_KEY } from '@ottla/protocol'
 import { readFlag } from './flag.ts'
 
-export const MACHINE_KEYS: readonly string[] = [MACHINE_NAME_KEY, SHARED_REPLICAS_KEY]
+export const BROKER_COUNT_KEY = 'ottla.machine.brokers'
+export const PORT_STEP_KEY = 'ottla.machine.port.step'
+export const MACHINE_KEYS: readonly string[] = [MACHINE_NAME_KEY, SHARED_REPLICAS_KEY, BROKER_COUNT_KEY, PORT_STEP_KEY]
+
+/** How many brokers `ottla start` runs, and how far apart their ports are. Throws ConfigError. */
+export function machineLayoutOf({ properties }: BrokerConfig): { readonly brokers: number; readonly portStep: number } {
+  const read = (key: string, fallback: number, max: number): number => {
+    const value = properties.get(key)?.trim() ?? String(fallback)
+    if (/^[1-9]\d*$/.test(value) && Number(value) <= max) return Number(value)
+    throw ConfigError.invalid(key, value, `expected a number from 1 to ${max}`)
+  }
+  return { brokers: read(BROKER_COUNT_KEY, 1, 64), portStep: read(PORT_STEP_KEY, 100, 10_000) }
+}
 
 /** undefined if the broker declares no machine. Throws ConfigError. */
 export function machineOf(config: BrokerConfig): Machine | undefined {

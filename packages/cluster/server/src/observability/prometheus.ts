@@ -49,8 +49,27 @@ export function* collectFamilies(metrics: MetricRegistry): Steps<Map<string, Met
   return families
 }
 
+/** The text of each family, by its name. The first chunk is its header. */
+export type RenderedFamilies = ReadonlyMap<string, readonly Buffer[]>
+
 /** Returns the text in chunks. */
 export function* renderPrometheus(metrics: MetricRegistry): Steps<Buffer[]> {
+  return joinFamilies([yield* renderFamilies(metrics)])
+}
+
+/** Prometheus requires one header for a family, followed by all its series. */
+export function joinFamilies(sources: readonly RenderedFamilies[]): Buffer[] {
+  const byName = Map.groupBy(
+    sources.flatMap((families) => [...families]),
+    ([name]) => name,
+  )
+  return [...byName.values()].flatMap((parts) =>
+    parts.flatMap(([, chunks], index) => chunks.slice(index === 0 ? 0 : 1)),
+  )
+}
+
+/** `sharedLabels` are added to every series. */
+export function* renderFamilies(metrics: MetricRegistry, sharedLabels?: Labels): Steps<RenderedFamilies> {
   const families = new Map<string, { readonly chunks: Buffer[]; text: string }>()
   // The series of a partition are consecutive, and share their labels.
   let last: { readonly labels: Labels; readonly text: string } | undefined
@@ -58,15 +77,17 @@ export function* renderPrometheus(metrics: MetricRegistry): Steps<Buffer[]> {
     let family = families.get(name)
     if (family === undefined) {
       const help = Object.hasOwn(METRIC_HELP, name) ? `# HELP ${name} ${METRIC_HELP[name]}\n` : ''
-      families.set(name, (family = { chunks: [], text: `${help}# TYPE ${name} ${type}\n` }))
+      families.set(name, (family = { chunks: [Buffer.from(`${help}# TYPE ${name} ${type}\n`)], text: '' }))
     }
-    if (last?.labels !== labels) last = { labels, text: labelText(labels) }
+    if (last?.labels !== labels) {
+      last = { labels, text: labelText(sharedLabels === undefined ? labels : { ...labels, ...sharedLabels }) }
+    }
     family.text += `${name}${last.text} ${formatValue(value)}\n`
     if (family.text.length < CHUNK_LENGTH) return
     family.chunks.push(Buffer.from(family.text))
     family.text = ''
   })
-  return [...families.values()].flatMap(({ chunks, text }) => [...chunks, Buffer.from(text)])
+  return new Map(Array.from(families, ([name, { chunks, text }]) => [name, [...chunks, Buffer.from(text)]]))
 }
 
 /** `collectFamilies` in one step, for small registries. */
