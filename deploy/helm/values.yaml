@@ -3,8 +3,12 @@ image: ottla
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of brokers. Before you lower the number, read "Scaling" in docs/operate/deploy.md.
+# The number of broker pods. Before you lower the number, read "Scaling" in docs/operate/deploy.md.
 replicas: 3
+
+# The brokers in each pod. Budget two cores and 1 GiB for each. With more than 1, the replicas of a partition must be on
+# different Kubernetes nodes, and external.enabled is not supported. See "Scaling" before you lower it.
+brokersPerPod: 1
 
 controllers:
   # 0: each broker is also a controller. 3 or 5: dedicated controllers, with ids from 1000. Choose when you install.

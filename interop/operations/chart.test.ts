@@ -71,6 +71,18 @@ test('the production options fit the schemas of Kubernetes', () => {
   expect(() => renderChart({ external: ENABLED })).toThrow('external.domain is required')
 })
 
+test('several brokers per pod get their ports opened, and declare their node as the machine', () => {
+  const yaml = renderChart({ brokersPerPod: 3, controllers: { replicas: 3 } })
+  validate(yaml)
+  expect(yaml.match(/KAFKA_OTTLA_MACHINE_BROKERS\s+value: "3"/g)).toHaveLength(1)
+  expect(yaml).toMatch(/KAFKA_OTTLA_MACHINE_NAME\s+valueFrom:\s+fieldRef:\s+fieldPath: spec.nodeName/)
+  expect(JSON.stringify(ingressOf(yaml))).toContain('[{"port":9092},{"port":9192},{"port":9292}]')
+  expect(renderChart()).not.toContain('KAFKA_OTTLA_MACHINE')
+  const external = { ...ENABLED, domain: 'example.com' }
+  expect(() => renderChart({ brokersPerPod: 2, external })).toThrow('set brokersPerPod to 1')
+  expect(() => renderChart({ config: { 'ottla.machine.brokers': 2 } })).toThrow('the chart manages')
+})
+
 test('no key of config is silently overridden', () => {
   expect(renderChart({ config: { 'super.users': 'User:ops' } })).toContain('"User:admin;User:CN=node;User:ops"')
   for (const key of ['listeners', 'ssl.client.auth', 'controller.quorum.bootstrap.servers', 'broker.rack']) {

@@ -54,3 +54,10 @@ volumes must refuse a new, empty quorum, which does not know their topics.
 {{- define "ottla.adminSecret" -}}
 {{ .Values.admin.existingSecret | default (printf "%s-admin" .Release.Name) }}
 {{- end }}
+
+{{/* The client port of each broker in a pod, as items of a NetworkPolicy. */}}
+{{- define "ottla.clientPorts" -}}
+{{- range until (int (.Values.brokersPerPod | default 1)) }}
+- port: {{ add 9092 (mul . 100) }}
+{{- end }}
+{{- end }}

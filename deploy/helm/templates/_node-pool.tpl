@@ -117,6 +117,15 @@ spec:
               value: {{ include "ottla.clusterId" . | quote }}
             - name: KAFKA_PROCESS_ROLES
               value: {{ $component }}{{ if and $isBroker $isController }},controller{{ end }}
+            {{- if and $isBroker (gt (int .Values.brokersPerPod) 1) }}
+            - name: KAFKA_OTTLA_MACHINE_BROKERS
+              value: {{ int .Values.brokersPerPod | quote }}
+            # Two pods can share a node.
+            - name: KAFKA_OTTLA_MACHINE_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: spec.nodeName
+            {{- end }}
             - name: KAFKA_LOG_DIRS
               value: /var/lib/kafka/data/logs
             {{- with sub (int .Values.terminationGracePeriodSeconds) 60 }}

@@ -15,8 +15,7 @@ spec:
     - from:
         - podSelector:
             matchLabels: {{- include "ottla.clientSelector" . | nindent 14 }}
-      ports:
-        - port: 9092
+      ports: {{- include "ottla.clientPorts" $ | trim | nindent 8 }}
     {{- if .Values.external.enabled }}
     # Load balancers and node ports replace the client's address, so no peer can be named here.
     - ports:
@@ -25,8 +24,7 @@ spec:
     {{- /* A rule with an empty list of peers would allow everybody. */}}
     {{- with .Values.networkPolicy.clients }}
     - from: {{- toYaml . | nindent 8 }}
-      ports:
-        - port: 9092
+      ports: {{- include "ottla.clientPorts" $ | trim | nindent 8 }}
     {{- end }}
     {{- with .Values.networkPolicy.http }}
     - from: {{- toYaml . | nindent 8 }}

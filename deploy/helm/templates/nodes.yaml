@@ -4,10 +4,13 @@
 {{- if hasKey .Values.config "ottla.safe.shutdown.timeout.ms" }}
 {{- fail "set terminationGracePeriodSeconds instead of ottla.safe.shutdown.timeout.ms" }}
 {{- end }}
+{{- if and .Values.external.enabled (gt (int .Values.brokersPerPod) 1) }}
+{{- fail "external.enabled exposes one broker per pod: set brokersPerPod to 1, and raise replicas instead" }}
+{{- end }}
 {{- $brokers := include "ottla.nodePool" (dict "root" . "component" "broker") }}
 {{- /* A variable would silently override a key of the config, unless the chart merges the two. */}}
 {{- $merged := list "super.users" "ottla.oauthbearer.denied.principals" }}
-{{- $reserved := list "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS" "KAFKA_CONTROLLER_QUORUM_VOTERS" "KAFKA_LOG_DIR" }}
+{{- $reserved := list "KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS" "KAFKA_CONTROLLER_QUORUM_VOTERS" "KAFKA_LOG_DIR" "KAFKA_OTTLA_MACHINE_BROKERS" "KAFKA_OTTLA_MACHINE_PORT_STEP" }}
 {{- if .Values.rack.enabled }}{{ $reserved = append $reserved "KAFKA_BROKER_RACK" }}{{ end }}
 {{- range (first (fromYaml $brokers).spec.template.spec.containers).env }}{{ $reserved = append $reserved .name }}{{ end }}
 {{- range $key, $_ := .Values.config }}

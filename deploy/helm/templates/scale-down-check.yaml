@@ -3,7 +3,9 @@
 {{- if gt $removed 1 }}
 {{- fail (printf "lower replicas one at a time, from %d to %d, so that the quorum keeps its majority" $current (sub $current 1)) }}
 {{- else if eq $removed 1 }}
-{{- $id := int .Values.replicas }}
+{{- $ids := list }}
+{{- range until (int (.Values.brokersPerPod | default 1)) }}{{ $ids = append $ids (add $.Values.replicas (mul . 10000)) }}{{ end }}
+{{- $id := join " " $ids }}
 # Fails the upgrade before it stops a node that the cluster still needs. --no-hooks skips the check.
 apiVersion: batch/v1
 kind: Job
