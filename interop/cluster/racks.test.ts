@@ -1,4 +1,4 @@
-// The layout of docs/reference/sizing.md: several brokers per machine, with the machine's name as their `broker.rack`.
+// Several brokers per machine, with the machine's name as their `broker.rack`.
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
