@@ -3,7 +3,7 @@
  * or a partition: those come from the registry, an option, or Java's partitioner.
  */
 import { crc32 } from '@ottla/base'
-import { type Kafka, type ProducerRecord, partitionOfKey } from '@ottla/client'
+import { type Encoded, type Kafka, type ProducerRecord, partitionOfKey } from '@ottla/client'
 import { hasValueSchema, keySchemaOf } from '@ottla/schema/frame'
 import { decodeSchemaless } from '@ottla/schema/schemaless'
 import { sampleIfReadable } from './topic-rights.ts'
@@ -46,8 +46,9 @@ interface KeyForm {
 type Encoding = string
 
 export interface CheckedWrite {
-  readonly key: Buffer | null
-  readonly value: Buffer | null
+  /** Most topics give no reason to look at the bytes, so text is converted only when they do. */
+  readonly key: Encoded | null
+  readonly value: Encoded | null
   readonly headers?: Readonly<Record<string, unknown>> | undefined
   readonly partition?: number | undefined
   readonly keyEncoding: Encoding
@@ -102,10 +103,12 @@ function fitsFewerPartitions(key: Buffer, partition: number, partitionCount: num
 }
 
 export function checkedWrite(record: ProducerRecord, keyEncoding: Encoding, valueEncoding: Encoding): CheckedWrite {
-  const { key, value, headers, partition } = record
-  const bytesOf = (data: typeof key): Buffer | null =>
-    data == null ? null : Buffer.isBuffer(data) ? data : Buffer.from(data)
-  return { key: bytesOf(key), value: bytesOf(value), headers, partition, keyEncoding, valueEncoding }
+  const { key = null, value = null, headers, partition } = record
+  return { key, value, headers, partition, keyEncoding, valueEncoding }
+}
+
+function bytesOf(data: Encoded): Buffer {
+  return Buffer.isBuffer(data) ? data : Buffer.from(data)
 }
 
 /** Returns null if the stored records give no reason to refuse the write. */
@@ -120,7 +123,7 @@ function findValueConflict(stored: StoredRecords, write: CheckedWrite): WriteCon
   if (
     valueEncoding === 'text' &&
     stored.valuesWithSchema > stored.valueCount / 2 &&
-    !hasValueSchema({ value, headers })
+    !hasValueSchema({ value: bytesOf(value), headers })
   ) {
     return { kind: 'text', problem: 'the value is text, but the stored values have a schema' }
   }
@@ -129,14 +132,16 @@ function findValueConflict(stored: StoredRecords, write: CheckedWrite): WriteCon
 }
 
 function findKeyConflict(stored: StoredRecords, write: CheckedWrite): WriteConflict | null {
-  const { key, value, headers = {}, keyEncoding } = write
-  if (key === null || key.length === 0) return null
+  const { value, headers = {}, keyEncoding } = write
+  const isTombstone = value === null
+  // Elsewhere, a record need not replace an earlier one.
+  const mustFindKey = isTombstone || stored.isCompacted
+  if (write.key === null || write.key.length === 0 || !(mustFindKey || stored.hasBinaryKeys)) return null
+  const key = bytesOf(write.key)
   if (keyEncoding === 'text' && stored.hasBinaryKeys && !isBinary(key) && keySchemaOf({ key, headers }) === undefined) {
     return { kind: 'text', problem: 'the key is text, but the stored keys are binary or have a schema' }
   }
-  const isTombstone = value === null
-  // Elsewhere, a record need not replace an earlier one.
-  if (!isTombstone && !stored.isCompacted) return null
+  if (!mustFindKey) return null
   if (keyEncoding !== 'exact') {
     const form = keyFormOf(key, headers)
     const differences = stored.keyForms.map((other) => describeDifference(form, other, keyEncoding))

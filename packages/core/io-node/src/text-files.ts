@@ -66,31 +66,47 @@ function textDecoder(
     throw new EncodingError(`unknown encoding "${encoding}". Examples: utf-8, windows-1252, utf-16le, shift_jis`)
   }
   let line = 1
-  const decodeLine = (bytes?: Uint8Array): string => {
-    let problem = 'contains a NUL character, as UTF-16 and binary data do'
-    try {
-      const text = decoder.decode(bytes, { stream: bytes !== undefined })
-      // UTF-16 would otherwise pass as UTF-8 or Windows-1252, with a NUL beside every letter.
-      if (!text.includes('\0')) return text
-    } catch {
-      problem = `is not valid ${decoder.encoding.toUpperCase()}`
-    }
+  const refuse = (problem: string): EncodingError => {
     const remedy =
       option === undefined
         ? 'If it is Windows-1252 or UTF-16, save it as UTF-8'
         : `Specify its encoding, such as ${option} windows-1252, or ${option} utf-16le for UTF-16`
-    throw new EncodingError(`${source}, line ${line}: the text ${problem}. ${remedy}`)
+    return new EncodingError(`${source}, line ${line}: the text ${problem}. ${remedy}`)
+  }
+  const decodeLines = (bytes?: Uint8Array): string => {
+    let text: string
+    try {
+      text = decoder.decode(bytes, { stream: bytes !== undefined })
+    } catch {
+      line += validLinesIn(bytes ?? new Uint8Array(), encoding)
+      throw refuse(`is not valid ${decoder.encoding.toUpperCase()}`)
+    }
+    // UTF-16 would otherwise pass as UTF-8 or Windows-1252, with a NUL beside every letter.
+    const nul = text.indexOf('\0')
+    const end = nul === -1 ? text.length : nul
+    for (let at = text.indexOf('\n'); at !== -1 && at < end; at = text.indexOf('\n', at + 1)) line++
+    if (nul !== -1) throw refuse('contains a NUL character, as UTF-16 and binary data do')
+    return text
   }
   return (chunk) => {
-    if (chunk === undefined) return decodeLine()
-    // The decoder reports no position, so it receives one line at a time.
-    let text = ''
-    let start = 0
-    for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
-      text += decodeLine(chunk.subarray(start, end + 1))
-      start = end + 1
-      line++
-    }
-    return text + decodeLine(chunk.subarray(start))
+    if (chunk === undefined) return decodeLines()
+    // The first line may continue a character of the previous chunk, so it cannot be decoded again on its own.
+    const rest = chunk.indexOf(NEWLINE) + 1
+    return decodeLines(chunk.subarray(0, rest)) + decodeLines(chunk.subarray(rest))
   }
+}
+
+/** Counts the lines before the first invalid one, because a decoder reports no position. */
+function validLinesIn(bytes: Uint8Array, encoding: string): number {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  let count = 0
+  try {
+    for (let start = 0, end = 0; (end = bytes.indexOf(NEWLINE, start) + 1) > 0; start = end) {
+      decoder.decode(bytes.subarray(start, end), { stream: true })
+      count++
+    }
+  } catch {
+    return count
+  }
+  return count
 }

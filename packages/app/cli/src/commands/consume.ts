@@ -11,7 +11,7 @@ import { parsePartitionNumber } from '../input/partition.ts'
 import { withTopicSuggestions } from '../output/suggest.ts'
 import { keyWindowSplitter } from '../records/key-windows.ts'
 import { readAsGroup, writeOut } from '../records/read-range.ts'
-import { compileRecordFormat, FORMAT_HELP } from '../records/record-format.ts'
+import { compileRecordFormat, FORMAT_HELP, type RecordFormat } from '../records/record-format.ts'
 import { recordToJson } from '../records/record-json.ts'
 import { SchemaRecords } from '../records/schema-records.ts'
 
@@ -87,11 +87,10 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
     const schemas = isHumanReadable || options.registry !== undefined ? new SchemaRecords(options, kafka) : null
     const printBatch = async (batch: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> => {
       const records = splitWindow === null ? batch : batch.map(splitWindow)
-      const readable =
-        schemas === null ? records : await mapSequentially(records, async (record) => await schemas.readable(record))
+      const readable = schemas === null ? records : await schemas.allReadable(records)
       const selected = readable.filter(matches).slice(0, remaining)
       remaining -= selected.length
-      if (selected.length > 0) await writeOut(Buffer.concat(selected.map(show)))
+      if (selected.length > 0) await writeOut(show(selected))
       return remaining > 0 ? null : selected.at(-1)!
     }
     const isolationLevel = options.uncommitted === true ? 'read_uncommitted' : 'read_committed'
@@ -109,12 +108,6 @@ async function run(topics: string[], options: ConsumeOptions): Promise<void> {
   })
 }
 
-async function mapSequentially<T>(values: readonly T[], change: (value: T) => Promise<T>): Promise<T[]> {
-  const changed: T[] = []
-  for (const value of values) changed.push(await change(value))
-  return changed
-}
-
 /** The reset policy for a group without committed offsets. */
 function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 'latest' {
   if (partition.length > 0 || (offset !== 'start' && offset !== 'end')) {
@@ -126,8 +119,8 @@ function offsetResetPolicy({ offset, partition }: ConsumeOptions): 'earliest' | 
   return offset === 'start' ? 'earliest' : 'latest'
 }
 
-function createPrinter({ json, format, keyWindow }: ConsumeOptions): (record: ConsumerRecord) => Buffer {
-  if (json === true) return (record) => Buffer.from(recordToJson(record))
+function createPrinter({ json, format, keyWindow }: ConsumeOptions): RecordFormat {
+  if (json === true) return (records) => Buffer.from(records.map(recordToJson).join(''))
   const hasWindows = keyWindow !== undefined
   return compileRecordFormat(format ?? (hasWindows ? '%k\\t%w\\t%v\\n' : '%v\\n'), { hasWindows })
 }

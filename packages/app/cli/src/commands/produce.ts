@@ -12,13 +12,13 @@ import { pluralize, printNote, printRows } from '../output/print.ts'
 import { withTopicSuggestions } from '../output/suggest.ts'
 import { type FieldOptions, fieldReader } from '../produce/fields.ts'
 import { formatOfFile, INPUT_FORMATS, type InputFormat, type InputOptions, readRows } from '../produce/input.ts'
-import { inputError, type Row, withPosition } from '../produce/row.ts'
+import { inputError, type Row, type Rows, withPosition } from '../produce/row.ts'
 import { sendAll } from '../produce/send-all.ts'
 import { ALLOW_EXPIRED_OPTION, TimestampCheck } from '../produce/timestamp-check.ts'
 import type { TopicSchemas } from '../produce/topic-schemas.ts'
 import { recordFromJson } from '../records/record-json.ts'
 
-type RecordParser = (text: string) => ProducerRecord
+type RecordParser = (row: Row) => ProducerRecord
 
 interface ProduceOptions extends ClusterOptions, InputOptions, FieldOptions {
   readonly format?: InputFormat
@@ -236,9 +236,9 @@ async function send(
       await (await import('../produce/ensure-topic.ts')).ensureTopic(kafka, topic, configs)
     }
   }
-  const encode = ({ text, value }: Row): ProducerRecord | Promise<ProducerRecord> => {
-    const record = toRecord(text)
-    return schemas.encode(value === undefined ? record : { ...record, value })
+  const encode = (row: Row): ProducerRecord | Promise<ProducerRecord> => {
+    const record = toRecord(row)
+    return schemas.encode(row.value === undefined ? record : { ...record, value: row.value })
   }
   const producer = kafka.producer({ compression: options.compression })
   const sent = await withTopicSuggestions(kafka, () =>
@@ -248,15 +248,17 @@ async function send(
   if (options.quiet !== true) printNote(`sent ${pluralize(sent, 'record')} to ${topic}${how}`)
 }
 
-async function preview(rows: AsyncIterable<Row>, toRecord: RecordParser): Promise<void> {
+async function preview(input: Rows, toRecord: RecordParser): Promise<void> {
   const first: ProducerRecord[] = []
   let count = 0
-  for await (const row of rows) {
-    try {
-      const record = toRecord(row.text)
-      if (count++ < PREVIEW_RECORDS) first.push(record)
-    } catch (error) {
-      throw withPosition(error, row)
+  for await (const rows of input) {
+    for (const row of rows) {
+      try {
+        const record = toRecord(row)
+        if (count++ < PREVIEW_RECORDS) first.push(record)
+      } catch (error) {
+        throw withPosition(error, row)
+      }
     }
   }
   printRows(first, 'table', {
@@ -278,27 +280,24 @@ function createRecordParser(options: ProduceOptions): RecordParser {
   if ([key !== null, keyDelimiter !== undefined, json].filter(Boolean).length > 1) {
     throw inputError('specify only one of --key, --key-delimiter and --json')
   }
-  const headers = Object.fromEntries(parseKeyValues('-H', options.header))
-  const partitionOverride = partition === undefined ? {} : { partition }
+  const headers = options.header.length === 0 ? undefined : Object.fromEntries(parseKeyValues('-H', options.header))
   if (json === true) {
-    return (line) => {
-      const record = recordFromJson(line)
-      return { ...record, ...partitionOverride, headers: { ...record.headers, ...headers } }
+    return ({ text }) => {
+      const record = recordFromJson(text)
+      return { ...record, partition, headers: { ...record.headers, ...headers } }
     }
   }
   const valueOf = (text: string): string | null => (text === '' && tombstone === true ? null : text)
   const readFields = fieldReader(options)
   if (keyDelimiter === undefined) {
-    return (line) => ({ key, value: valueOf(line), headers, ...partitionOverride, ...readFields(line) })
-  }
-  return (line) => {
-    const at = line.indexOf(keyDelimiter)
-    if (at < 0) throw new CliError(`the line "${line.slice(0, 80)}" has no "${keyDelimiter}" between key and value`)
-    return {
-      key: line.slice(0, at),
-      value: valueOf(line.slice(at + keyDelimiter.length)),
-      headers,
-      ...partitionOverride,
+    return (row) => {
+      const fields = readFields?.(row)
+      return { key: fields?.key ?? key, value: valueOf(row.text), headers, partition, timestamp: fields?.timestamp }
     }
+  }
+  return ({ text }) => {
+    const at = text.indexOf(keyDelimiter)
+    if (at < 0) throw new CliError(`the line "${text.slice(0, 80)}" has no "${keyDelimiter}" between key and value`)
+    return { key: text.slice(0, at), value: valueOf(text.slice(at + keyDelimiter.length)), headers, partition }
   }
 }

@@ -1,10 +1,7 @@
 /** Converts CSV (RFC 4180) with a header line to JSON objects. */
 
 import { isIPv4 } from 'node:net'
-import { pipeline } from 'node:stream'
 import { shellQuote } from '@ottla/base/escape'
-import { CsvError, type Options, parse } from 'csv-parse'
-import { pluralize } from '../output/print.ts'
 import {
   type DecimalSeparator,
   hasDecimalPoint,
@@ -13,18 +10,17 @@ import {
   numberText,
   separatorOf,
 } from './csv-numbers.ts'
-import { inputError, MAX_ROW_LENGTH, type Row } from './row.ts'
+import { MAX_COLUMNS, type ParsedRow, parseCsv } from './csv-parser.ts'
+import { inputError, type Row, type Rows } from './row.ts'
 
 /** Types are inferred per column and not per cell, so that the postal codes 00501 and 10001 are both strings. */
 const SAMPLE_ROWS = 20_000
 const SAMPLE_BYTES = 16 * 1024 * 1024
-const MAX_COLUMNS = 100_000
 const SYNTAX_BY_TYPE = {
   boolean: /^(?:true|false)$/i,
   // Protobuf accepts an enum's number as well as its name.
   enum: /^-?(?:0|[1-9]\d*)$/,
 } as const
-const HEADER_ADVICE = 'The first row must name all columns, with no title above it, and --delimiter must match'
 const SEPARATOR_ADVICE = "Specify --decimal-separator '.' or --decimal-separator ','"
 
 export type ColumnType = 'number' | 'boolean' | 'enum' | 'string'
@@ -49,6 +45,8 @@ export interface CsvOptions {
 
 interface Column {
   readonly name: string
+  /** What precedes its value in JSON, including a comma. */
+  readonly prefix: string
   readonly type: ColumnType
   readonly isInferred: boolean
   readonly whenEmpty: SchemaColumn['whenEmpty']
@@ -59,108 +57,75 @@ interface Column {
   readonly mayGroupThousands: boolean
 }
 
-interface ParsedRow {
-  readonly record: readonly string[]
-  readonly line: number
-  /** The size of the input up to the end of this row. */
-  readonly bytes: number
-}
-
-export async function* csvRows(
-  chunks: AsyncIterable<string>,
-  delimiter: string,
-  options: CsvOptions,
-): AsyncGenerator<Row> {
+export async function* csvRows(chunks: AsyncIterable<string>, delimiter: string, options: CsvOptions): Rows {
   if (delimiter === '') throw inputError('--delimiter must not be empty')
-  const {
-    stringColumn: stringColumns,
-    literalQuotes = false,
-    schemaColumns,
-    decimalSeparator,
-    nullValue = [],
-  } = options
-  const rows = parseRows(chunks, delimiter, literalQuotes)
-  try {
-    const header = await rows.next()
-    if (header.done === true) return
-    const titles = header.value.record
-    const names = titles.map((title) => title.trim())
-    checkHeader(names, stringColumns)
-    const isText = (name: string): boolean => stringColumns.includes('*') || stringColumns.includes(name)
-    const declared = names.map((name) => (isText(name) ? 'string' : schemaColumns?.get(name)?.type))
-    const isRegional = delimiter === ';' && decimalSeparator === undefined
-    const needsSample = declared.includes(undefined) || (isRegional && declared.includes('number'))
-    const sample = needsSample ? await readSample(rows) : []
-    const columns = names.map((name, index): Column => {
-      const isNull = (cell: string): boolean => nullValue.includes(cell.trim())
-      // The cells below a padded title are padded too.
-      const unpad = (cell: string): string => (titles[index] === name ? cell : cell.trim())
-      const cells = sample
-        .map(({ record }) => unpad(record[index]!))
-        .filter((cell) => cell.trim() !== '' && !isNull(cell))
-      const type = declared[index] ?? inferType(cells, decimalSeparator)
-      return {
-        name,
-        type,
-        isInferred: declared[index] === undefined,
-        whenEmpty: isText(name) ? undefined : schemaColumns?.get(name)?.whenEmpty,
-        clean: (cell) => (type !== 'string' && isNull(cell) ? null : unpad(cell)),
-        decimalSeparator,
-        mayGroupThousands: isRegional && !hasDecimalPoint(cells),
-      }
-    })
-    // The whole sample is converted first, so that nothing is sent if it has an ambiguous cell.
-    yield* sample.splice(0).map((row) => toJson(row, columns))
-    for await (const row of rows) yield toJson(row, columns)
-  } finally {
-    await rows.return()
+  let header: Header | undefined
+  let columns: readonly Column[] | undefined
+  const sample: ParsedRow[] = []
+  // The whole sample is converted first, so that nothing is sent if it has an ambiguous cell.
+  const convertSample = (): Row[] => {
+    const found = describeColumns(header!, sample, options)
+    columns = found
+    return sample.splice(0).map((row) => toJson(row, found))
   }
+  function* convert(rows: Iterable<ParsedRow>): Iterable<Row> {
+    for (const row of rows) {
+      if (columns !== undefined) {
+        yield toJson(row, columns)
+        continue
+      }
+      if (header === undefined) header = readHeader(row.record, delimiter, options)
+      else sample.push(row)
+      if (!header.needsSample || sample.length >= SAMPLE_ROWS || row.bytes >= SAMPLE_BYTES) yield* convertSample()
+    }
+  }
+  for await (const rows of parseCsv(chunks, delimiter, options.literalQuotes === true)) yield convert(rows)
+  if (sample.length > 0) yield convertSample()
 }
 
-/** Yields the header, and then rows of the same width. Omits blank rows and empty trailing columns. */
-async function* parseRows(
-  chunks: AsyncIterable<string>,
-  delimiter: string,
-  literalQuotes: boolean,
-): AsyncGenerator<ParsedRow, void> {
-  // The parser's own count takes a quoted CRLF for two lines, and places an unclosed quote at the end of the input.
-  let recordLines = 0
-  let width: number | undefined
-  const options: Options<ParsedRow, string[]> = {
-    delimiter,
-    quote: literalQuotes ? null : '"',
-    record_delimiter: ['\r\n', '\n', '\r'],
-    skip_empty_lines: true,
-    relax_column_count: true,
-    max_record_size: MAX_ROW_LENGTH,
-    // Empty fields do not count toward that size, so further delimiters are treated as text, which does.
-    ignore_last_delimiters: MAX_COLUMNS + 1,
-    on_record: (record, info) => {
-      recordLines++
-      for (const cell of record) recordLines += cell.match(/\r\n|[\r\n]/g)?.length ?? 0
-      const line = recordLines + info.empty_lines
-      const filled = record.findLastIndex((cell) => cell.trim() !== '') + 1
-      // In a file with a single column, `""` is the only way to write an empty cell.
-      if (filled === 0 && !(width === 1 && record.length === 1 && record[0] === '')) return null
-      width ??= filled
-      if (filled > width || record.length < width) {
-        const problem = `the header names ${pluralize(width, 'column')}, but the row has ${record.length}`
-        throw inputError(`invalid CSV: ${problem}. ${HEADER_ADVICE}`, { line })
-      }
-      return { record: record.slice(0, width), line, bytes: info.bytes }
-    },
-  }
-  // The library's types allow `on_record` to return another shape only together with `columns`.
-  const parser = parse(options as unknown as Options)
-  try {
-    // A failure of the input destroys the parser, whose iterator reports it.
-    yield* pipeline(chunks, parser, () => {})
-  } catch (error) {
-    if (!(error instanceof CsvError)) throw error
-    const problem = error.message.slice(0, 300).replace(/ (?:at|on) line \d+/, '')
-    const hint = error.code.includes('QUOTE') ? '. If quotes are ordinary text in this file, add --literal-quotes' : ''
-    throw inputError(`invalid CSV: ${problem}${hint}`, { line: recordLines + parser.info.empty_lines + 1 })
-  }
+interface Header {
+  readonly titles: readonly string[]
+  readonly declared: readonly (ColumnType | undefined)[]
+  readonly isRegional: boolean
+  readonly needsSample: boolean
+}
+
+function readHeader(titles: readonly string[], delimiter: string, options: CsvOptions): Header {
+  const names = titles.map((title) => title.trim())
+  checkHeader(names, options.stringColumn)
+  const declared = names.map((name) => (isText(name, options) ? 'string' : options.schemaColumns?.get(name)?.type))
+  const isRegional = delimiter === ';' && options.decimalSeparator === undefined
+  const needsSample = declared.includes(undefined) || (isRegional && declared.includes('number'))
+  return { titles, declared, isRegional, needsSample }
+}
+
+function isText(name: string, { stringColumn }: CsvOptions): boolean {
+  return stringColumn.includes('*') || stringColumn.includes(name)
+}
+
+function describeColumns(header: Header, sample: readonly ParsedRow[], options: CsvOptions): Column[] {
+  const { titles, declared, isRegional } = header
+  const { schemaColumns, decimalSeparator, nullValue = [] } = options
+  return titles.map((title, index) => {
+    const name = title.trim()
+    const isNull = (cell: string): boolean => nullValue.length > 0 && nullValue.includes(cell.trim())
+    // The cells below a padded title are padded too.
+    const unpad = (cell: string): string => (title === name ? cell : cell.trim())
+    const cells = sample
+      .map(({ record }) => unpad(record[index]!))
+      .filter((cell) => cell.trim() !== '' && !isNull(cell))
+    const type = declared[index] ?? inferType(cells, decimalSeparator)
+    return {
+      name,
+      prefix: `,${JSON.stringify(name)}:`,
+      type,
+      isInferred: declared[index] === undefined,
+      whenEmpty: isText(name, options) ? undefined : schemaColumns?.get(name)?.whenEmpty,
+      clean: (cell) => (type !== 'string' && isNull(cell) ? null : unpad(cell)),
+      decimalSeparator,
+      mayGroupThousands: isRegional && !hasDecimalPoint(cells),
+    }
+  })
 }
 
 function checkHeader(names: readonly string[], stringColumns: readonly string[]): void {
@@ -179,16 +144,6 @@ function checkHeader(names: readonly string[], stringColumns: readonly string[])
   }
 }
 
-async function readSample(rows: AsyncIterator<ParsedRow>): Promise<ParsedRow[]> {
-  const sample: ParsedRow[] = []
-  while (sample.length < SAMPLE_ROWS && (sample.at(-1)?.bytes ?? 0) < SAMPLE_BYTES) {
-    const next = await rows.next()
-    if (next.done === true) break
-    sample.push(next.value)
-  }
-  return sample
-}
-
 function inferType(cells: readonly string[], separator: DecimalSeparator | undefined): Column['type'] {
   // An address such as 192.168.100.200 is also a number with grouped thousands.
   if (cells.every((cell) => isIPv4(cell.trim()))) return 'string'
@@ -198,13 +153,19 @@ function inferType(cells: readonly string[], separator: DecimalSeparator | undef
 }
 
 function toJson({ record, line }: ParsedRow, columns: readonly Column[]): Row {
-  const cells = columns.map(({ clean }, index) => clean(record[index]!))
-  const members = columns.map(
-    (column, index) => `${JSON.stringify(column.name)}:${cellToJson(cells[index]!, column, line)}`,
-  )
-  const text = `{${members.join(',')}}`
-  const present = members.filter((_, index) => (cells[index] ?? '') !== '' || columns[index]!.whenEmpty !== 'omit')
-  return present.length === members.length ? { line, text } : { line, text, value: `{${present.join(',')}}` }
+  let all = ''
+  /** The members that are not omitted, once one is. */
+  let present: string | undefined
+  for (let index = 0; index < columns.length; index++) {
+    const column = columns[index]!
+    const cell = column.clean(record[index]!)
+    const member = column.prefix + cellToJson(cell, column, line)
+    if (column.whenEmpty === 'omit' && (cell ?? '') === '') present ??= all
+    else if (present !== undefined) present += member
+    all += member
+  }
+  const text = `{${all.slice(1)}}`
+  return present === undefined ? { line, text } : { line, text, value: `{${present.slice(1)}}` }
 }
 
 /** Numbers are copied as text, so they keep all their digits. */

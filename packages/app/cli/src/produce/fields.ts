@@ -1,16 +1,18 @@
 /** Takes a record's key and timestamp from the fields of its JSON value. */
-import { parseJson, parseJsonNumbers, stringifyJson } from '@ottla/base'
+import { jsonParserFor, parseJson, parseJsonNumbers, stringifyJson } from '@ottla/base'
 import { DatePattern } from '@ottla/base/dates'
-import type { ProducerRecord } from '@ottla/client'
 import { withUsageErrors } from '../input/key-values.ts'
 import { parseInstant } from '../input/offset-position.ts'
-import { inputError } from './row.ts'
+import { inputError, type Row } from './row.ts'
 
 export interface FieldOptions {
   readonly keyField?: string
   readonly timestampField?: string
   readonly timestampFormat?: string
 }
+
+/** The spellings of a number that `String` might not restore. The lookbehind keeps a long run of digits linear. */
+const UNUSUAL_NUMBERS = /-?(?<!\d)\d+[.e][\d.e+-]*|-0\b/gi
 
 /** The power of ten that converts each unit to milliseconds. */
 const EPOCH_UNITS: ReadonlyMap<string, number> = new Map([
@@ -20,13 +22,13 @@ const EPOCH_UNITS: ReadonlyMap<string, number> = new Map([
   ['ns', -6],
 ])
 
-/** The returned function throws CliError if a field is missing or is not a time. */
+/** Returns null if no field is named. The returned function throws CliError if a field is missing or is not a time. */
 export function fieldReader({
   keyField,
   timestampField,
   timestampFormat,
-}: FieldOptions): (json: string) => Pick<ProducerRecord, 'key' | 'timestamp'> {
-  if (keyField === undefined && timestampField === undefined) return () => ({})
+}: FieldOptions): ((row: Row) => { readonly key: string | null; readonly timestamp?: number }) | null {
+  if (keyField === undefined && timestampField === undefined) return null
   const parseTimestamp = timestampParser(timestampFormat)
   const timestampOf = (text: string | null): number => {
     const timestamp = text === null ? null : parseTimestamp(text)
@@ -37,12 +39,10 @@ export function fieldReader({
         : "is outside the range of Kafka's timestamps, which begin in 1970"
     throw inputError(`${JSON.stringify(text?.slice(0, 80) ?? null)} in "${timestampField}" ${problem}`)
   }
-  return (json) => {
-    const value = withUsageErrors(() => parseJson(json))
-    return {
-      ...(keyField !== undefined && { key: keyText(json, value, keyField) }),
-      ...(timestampField !== undefined && { timestamp: timestampOf(textOf(fieldAt(value, timestampField))) }),
-    }
+  return ({ text, parsed = withUsageErrors(() => jsonParserFor(false)(text)) }) => {
+    const key = keyField === undefined ? null : keyText(text, parsed, keyField)
+    if (timestampField === undefined) return { key }
+    return { key, timestamp: timestampOf(exactText(text, fieldAt(parsed, timestampField), timestampField)) }
   }
 }
 
@@ -59,10 +59,19 @@ function timestampParser(format: string | undefined): (text: string) => number |
 /** A number keeps its spelling, because compaction would merge codes such as 1.1 and 1.10. */
 function keyText(json: string, root: unknown, path: string): string | null {
   const key = fieldAt(root, path)
+  if (typeof key !== 'number') return exactText(json, key, path)
   // Parsing with the source text is slow, and plain integers have only one spelling.
-  if (typeof key !== 'number' || !/\d[.e]|-0\b/i.test(json)) return textOf(key)
-  const asWritten = parseJsonNumbers(json, (_, source) => source)
+  const isPlain = Number.isSafeInteger(key) && json.match(UNUSUAL_NUMBERS)?.every((n) => Number(n) !== key) !== false
+  if (isPlain) return String(key)
+  const asWritten = withUsageErrors(() => parseJsonNumbers(json, (_, source) => source))
   return textOf(fieldAt(asWritten, path))
+}
+
+/** `rounded` is the field as `JSON.parse` has read it, which rounds long numbers. */
+function exactText(json: string, rounded: unknown, path: string): string | null {
+  if (typeof rounded === 'string' || Number.isSafeInteger(rounded)) return textOf(rounded)
+  const root = withUsageErrors(() => parseJson(json))
+  return textOf(fieldAt(root, path))
 }
 
 /** `path` is a field name, or else a dot-separated path. */

@@ -470,5 +470,5 @@ it('refuses a line beyond the limit without reading the rest', async () => {
   async function* endless(): AsyncGenerator<string> {
     for (const chunk = 'x'.repeat(1024 * 1024); ;) yield chunk
   }
-  await expect(lineRows(endless()).next()).rejects.toThrow('line 1: the line exceeds')
+  await expect(Array.fromAsync(lineRows(endless()))).rejects.toThrow('line 1: the line exceeds')
 })

@@ -11,7 +11,7 @@ import { textOptionsOf } from '../input/text-file.ts'
 import { pluralize } from '../output/print.ts'
 import { Progress } from '../output/progress.ts'
 import type { CsvOptions } from './csv-rows.ts'
-import { inputError, lineRows, type Row } from './row.ts'
+import { inputError, lineRows, type Row, type Rows } from './row.ts'
 
 export const INPUT_FORMATS = ['lines', 'csv', 'tsv', 'json', 'ndjson', 'parquet', 'avro'] as const
 export type InputFormat = (typeof INPUT_FORMATS)[number]
@@ -47,17 +47,20 @@ export function formatOfFile(file: string): InputFormat | undefined {
 }
 
 /** The file `-` is standard input. Throws CliError for malformed input. */
-export async function* readRows(file: string, format: InputFormat, options: InputOptions): AsyncGenerator<Row> {
+export async function* readRows(file: string, format: InputFormat, options: InputOptions): Rows {
   const { skip = 0 } = options
   let skipped = 0
-  for await (const row of await parseFile(file, format, options)) {
-    if (skipped < skip) skipped++
-    else yield row
+  function* remaining(rows: Iterable<Row>): Iterable<Row> {
+    for (const row of rows) {
+      if (skipped < skip) skipped++
+      else yield row
+    }
   }
+  for await (const rows of await parseFile(file, format, options)) yield skipped < skip ? remaining(rows) : rows
   if (skipped < skip) throw inputError(`--skip ${skip} exceeds the ${pluralize(skipped, 'row')} of the input`)
 }
 
-async function parseFile(file: string, format: InputFormat, options: InputOptions): Promise<AsyncIterable<Row>> {
+async function parseFile(file: string, format: InputFormat, options: InputOptions): Promise<Rows> {
   const isQuiet = options.quiet === true
   if (format === 'parquet') {
     const values = (await import('./parquet-values.ts')).parquetValues(file, isQuiet)

@@ -1,26 +1,27 @@
 /** Reads JSON arrays and newline-delimited JSON without loading the whole input. */
 import { jsonNumber } from '@ottla/base'
 import { Tokenizer, TokenParser, TokenType } from '@streamparser/json'
-import { inputError, lineRows, MAX_ROW_LENGTH, type Row } from './row.ts'
+import { inputError, lineRows, MAX_ROW_LENGTH, type Row, type Rows } from './row.ts'
 
 const GEOJSON_ARRAY = 'features'
 const ARRAY_HINT = 'Specify the array with --array FIELD, or use --format ndjson for one value per line'
 
-export async function* ndjsonRows(chunks: AsyncIterable<string>): AsyncGenerator<Row> {
-  for await (const row of lineRows(chunks, { skipsBlank: true })) {
-    try {
-      JSON.parse(row.text)
-    } catch (error) {
-      throw inputError(`invalid JSON: ${(error as Error).message}`, row)
-    }
-    yield row
+export async function* ndjsonRows(chunks: AsyncIterable<string>): Rows {
+  for await (const rows of lineRows(chunks, { skipsBlank: true })) yield Iterator.from(rows).map(parseLine)
+}
+
+function parseLine({ line, text }: Row): Row {
+  try {
+    return { line, text, parsed: JSON.parse(text) }
+  } catch (error) {
+    throw inputError(`invalid JSON: ${(error as Error).message}`, { line })
   }
 }
 
 /** `path` locates the array in the document, as in `data.items`. The default is the root, or GeoJSON's features. */
-export async function* jsonArrayRows(chunks: AsyncIterable<string>, path: string | undefined): AsyncGenerator<Row> {
+export async function* jsonArrayRows(chunks: AsyncIterable<string>, path: string | undefined): Rows {
   const reader = new ArrayReader(path)
-  for await (const chunk of chunks) yield* reader.read(chunk)
+  for await (const chunk of chunks) yield reader.read(chunk)
   reader.end()
 }
 

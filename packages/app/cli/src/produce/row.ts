@@ -7,9 +7,9 @@ export interface Position {
   /** The line on which the row ends, counted from 1. */
   readonly line: number
   /** A binary file has no lines, so `line` counts its rows. */
-  readonly unit?: 'row'
+  readonly unit?: 'row' | undefined
   /** The position in a JSON array, counted from 1. A minified array occupies a single line. */
-  readonly element?: number
+  readonly element?: number | undefined
 }
 
 /** The part of the input that becomes one record. */
@@ -18,7 +18,15 @@ export interface Row extends Position {
   readonly text: string
   /** The record's value, if it differs from `text`. The key and timestamp are still read from `text`. */
   readonly value?: string
+  /** The result of `JSON.parse`, if the reader has already computed it. */
+  readonly parsed?: unknown
 }
+
+/**
+ * The rows of each chunk of the input. They may be parsed as they are iterated, so that the rows before a bad one are
+ * still delivered. Iterate each chunk completely before the next.
+ */
+export type Rows = AsyncIterable<Iterable<Row>>
 
 export function formatPosition({ line, element, unit }: Position): string {
   return element === undefined ? `${unit ?? 'line'} ${line}` : `line ${line}, element ${element}`
@@ -38,23 +46,27 @@ export function withPosition(error: unknown, position: Position): unknown {
 export async function* lineRows(
   chunks: AsyncIterable<string>,
   { skipsBlank = false }: { readonly skipsBlank?: boolean } = {},
-): AsyncGenerator<Row> {
+): Rows {
   let line = 1
   let pending = ''
-  const rowOf = (text: string): Row | null =>
-    skipsBlank && text.trim() === '' ? null : { line, text: text.endsWith('\r') ? text.slice(0, -1) : text }
-  for await (const chunk of chunks) {
-    for (const [index, part] of chunk.split('\n').entries()) {
-      if (index > 0) {
-        const row = rowOf(pending)
-        if (row !== null) yield row
-        pending = ''
-        line++
-      }
-      pending += part
-      if (pending.length > MAX_ROW_LENGTH) throw inputError(`the line exceeds ${MAX_ROW_LENGTH} characters`, { line })
-    }
+  const checkLength = (text: string): void => {
+    if (text.length > MAX_ROW_LENGTH) throw inputError(`the line exceeds ${MAX_ROW_LENGTH} characters`, { line })
   }
-  const last = pending === '' ? null : rowOf(pending)
-  if (last !== null) yield last
+  const rowsOf = (texts: readonly string[]): Row[] => {
+    const rows: Row[] = []
+    for (const text of texts) {
+      if (!skipsBlank || text.trim() !== '') rows.push({ line, text: text.endsWith('\r') ? text.slice(0, -1) : text })
+      line++
+    }
+    return rows
+  }
+  for await (const chunk of chunks) {
+    const texts = chunk.split('\n')
+    // A chunk is far shorter than the limit, so only a line that continues earlier ones can exceed it.
+    texts[0] = pending + texts[0]!
+    checkLength(texts[0])
+    pending = texts.pop()!
+    yield rowsOf(texts)
+  }
+  if (pending !== '') yield rowsOf([pending])
 }

@@ -99,19 +99,21 @@ export async function schemasOf(kafka: Kafka, topic: string, options: EncodingOp
     if (options.json === true && hasId) return given
     return encode(typeof given === 'string' ? given : JSON.stringify({ base64: bytes.toString('base64') }))
   }
+  const encodingOf = (part: KeyOrValue, given: unknown, sent: unknown): string => {
+    if (sent === given) return typeof given === 'string' ? 'text' : 'exact'
+    return part === 'value' && options.message !== undefined ? 'exact' : encoders.get(part)!.known.schemaType
+  }
   const check = (given: ProducerRecord, record: ProducerRecord): ProducerRecord => {
-    const encodingOf = (part: KeyOrValue): string => {
-      if (record[part] === given[part]) return typeof given[part] === 'string' ? 'text' : 'exact'
-      return part === 'value' && options.message !== undefined ? 'exact' : encoders.get(part)!.known.schemaType
-    }
+    const valueEncoding = encodingOf('value', given.value, record.value)
     if (stored instanceof KafkaError) {
-      if (record.value != null && encodingOf('value') === 'PROTOBUF' && hasSeveralMessages(valueEncoder!.known)) {
+      if (record.value != null && valueEncoding === 'PROTOBUF' && hasSeveralMessages(valueEncoder!.known)) {
         throw new CliError(`cannot determine the Protobuf message of ${topic}: ${stored.message}. Add --message NAME`)
       }
       if (record.value != null || record.key == null) return record
       throw new CliError(`cannot check that this tombstone would find its key: ${stored.message}. ${RAW_FLAG_HINT}`)
     }
-    const conflict = stored && findWriteConflict(stored, checkedWrite(record, encodingOf('key'), encodingOf('value')))
+    const keyEncoding = encodingOf('key', given.key, record.key)
+    const conflict = stored && findWriteConflict(stored, checkedWrite(record, keyEncoding, valueEncoding))
     if (conflict === null) return record
     const remedy = remedyOf(conflict, topic, registry !== null)
     throw new CliError(`in ${topic}, ${conflict.problem}. ${remedy}. ${RAW_FLAG_HINT}`, { exitCode: 2 })

@@ -5,7 +5,7 @@ import { CliError } from '@ottla/host/process'
 import { readableJson } from '@ottla/schema'
 import { type Avro, timeUnitOf, unitName, unwrapUnion } from '@ottla/schema/avro'
 import { Time } from '@ottla/sql/expression'
-import { inputError, type Row } from './row.ts'
+import { inputError, type Rows } from './row.ts'
 
 export function avroValues(chunks: AsyncIterable<Buffer>): AsyncIterable<unknown> {
   return streamContainer(chunks, (kind, nanos) => new Time(kind, nanos))
@@ -16,12 +16,12 @@ export async function* typedRows(
   values: AsyncIterable<unknown>,
   format: 'Avro' | 'Parquet',
   target: Avro | undefined,
-): AsyncGenerator<Row> {
+): Rows {
   let line = 1
   try {
     for await (const value of values) {
       const row = { line, unit: 'row', text: readableJson(convertTimes(value, [])) } as const
-      yield target === undefined ? row : { ...row, value: readableJson(convertTimes(value, [target])) }
+      yield [target === undefined ? row : { ...row, value: readableJson(convertTimes(value, [target])) }]
       line++
     }
   } catch (error) {

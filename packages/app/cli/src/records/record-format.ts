@@ -13,9 +13,9 @@ Formats:
   %w window, with --key-window                            %w{start} %w{end} in ms; only sessions have an end
   %k{hex}    also {base64}; after any bytes               %% \\n \\t \\r \\\\ \\x00`
 
-export type RecordFormat = (record: WindowedRecord) => Buffer
+export type RecordFormat = (records: readonly WindowedRecord[]) => Buffer
 
-type Segment = (record: ConsumerRecord) => Buffer | string
+type Segment<T> = (subject: T) => Buffer | string
 
 /** Throws CliError for a format that is not valid. */
 export function compileRecordFormat(
@@ -23,14 +23,21 @@ export function compileRecordFormat(
   { hasWindows = false }: { readonly hasWindows?: boolean } = {},
 ): RecordFormat {
   const segments = parse<WindowedRecord>(format, hasWindows ? { ...VERBS, w: windowFormatter } : VERBS)
-  return (record) => Buffer.concat(segments.map((segment) => asBytes(segment(record))))
+  return (records) => render(segments, records)
 }
 
-function asBytes(segment: Buffer | string): Buffer {
-  return typeof segment === 'string' ? Buffer.from(segment) : segment
+function render<T>(segments: readonly Segment<T>[], subjects: readonly T[]): Buffer {
+  const parts: Buffer[] = []
+  for (const subject of subjects) {
+    for (const segment of segments) {
+      const part = segment(subject)
+      parts.push(typeof part === 'string' ? Buffer.from(part) : part)
+    }
+  }
+  return Buffer.concat(parts)
 }
 
-type Verbs<T> = Readonly<Record<string, (modifier: string) => (subject: T) => Buffer | string>>
+type Verbs<T> = Readonly<Record<string, (modifier: string) => Segment<T>>>
 
 const VERBS: Verbs<ConsumerRecord> = {
   t:
@@ -48,8 +55,7 @@ const VERBS: Verbs<ConsumerRecord> = {
   H: (modifier) => numberFormatter(modifier, (record) => headersOf(record).length),
   h: (modifier) => {
     const segments = parse(modifier === '' ? '%k=%v ' : modifier, HEADER_VERBS)
-    return (record) =>
-      Buffer.concat(headersOf(record).flatMap((header) => segments.map((segment) => asBytes(segment(header)))))
+    return (record) => render(segments, headersOf(record))
   },
   d: (modifier) => {
     const pattern = /^strftime\[(.*)\]$/s.exec(modifier)?.[1]
@@ -82,8 +88,8 @@ export function headersOf({ headers }: Pick<ConsumerRecord, 'headers'>): Header[
   })
 }
 
-function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | string)[] {
-  const segments: ((subject: T) => Buffer | string)[] = []
+function parse<T>(format: string, verbs: Verbs<T>): Segment<T>[] {
+  const segments: Segment<T>[] = []
   let at = 0
   let text = ''
   while (at < format.length) {
@@ -119,8 +125,9 @@ function parse<T>(format: string, verbs: Verbs<T>): ((subject: T) => Buffer | st
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', '0': '\0' }
 
-function constantSegment(text: string): Segment & (() => string) {
-  return () => text
+function constantSegment(text: string): () => Buffer {
+  const bytes = Buffer.from(text)
+  return () => bytes
 }
 
 /**
@@ -136,7 +143,7 @@ function modifierAt(format: string, start: number): string | null {
   throw new CliError(`format "${format}" has no closing brace`, { exitCode: 2 })
 }
 
-function bytesFormatter<T>(modifier: string, get: (subject: T) => Buffer | null): (subject: T) => Buffer | string {
+function bytesFormatter<T>(modifier: string, get: (subject: T) => Buffer | null): Segment<T> {
   if (modifier === '') return (subject) => get(subject) ?? ''
   if (modifier !== 'hex' && modifier !== 'base64') throw invalidModifier(modifier, 'hex, base64')
   return (subject) => get(subject)?.toString(modifier) ?? ''
@@ -148,7 +155,7 @@ function windowFormatter(modifier: string): (record: WindowedRecord) => string {
   return ({ window }) => String(window?.[modifier] ?? '')
 }
 
-function numberFormatter<T>(modifier: string, get: (subject: T) => number): (subject: T) => Buffer | string {
+function numberFormatter<T>(modifier: string, get: (subject: T) => number): Segment<T> {
   if (modifier === '' || modifier === 'ascii') return (subject) => String(get(subject))
   const binary = /^(big|little)(8|16|32|64)$/.exec(modifier)
   if (binary === null) throw invalidModifier(modifier, 'ascii, big8, big16, big32, big64, little16, little32, little64')

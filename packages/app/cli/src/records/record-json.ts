@@ -61,6 +61,9 @@ export function recordFromJson(line: string): ProducerRecord {
       },
     )
   }
+  if (json.timestamp !== undefined && typeof json.timestamp !== 'bigint' && !Number.isFinite(json.timestamp)) {
+    throw new CliError('the timestamp must be a number of ms since 1970', { exitCode: 2 })
+  }
   return {
     key: fromJson(json.key ?? null),
     value: fromJson(json.value ?? null),

@@ -18,6 +18,15 @@ export class SchemaRecords {
     this.#options = options
   }
 
+  async allReadable(records: readonly ConsumerRecord[]): Promise<ConsumerRecord[]> {
+    const converted: ConsumerRecord[] = []
+    for (const record of records) {
+      const isPlain = schemaOf(record, 'key') === null && schemaOf(record, 'value') === null
+      converted.push(isPlain ? record : await this.readable(record))
+    }
+    return converted
+  }
+
   /** Converts schema-encoded keys and values to JSON. Other records are returned unchanged. */
   async readable(record: ConsumerRecord): Promise<ConsumerRecord> {
     const key = await this.#decodePart(record, 'key')
@@ -31,7 +40,7 @@ export class SchemaRecords {
 
   async #decodePart(record: ConsumerRecord, part: 'key' | 'value'): Promise<Buffer | null> {
     const bytes = record[part]
-    const schemaRef = bytes && detectSchema(bytes, record.headers[headerName(part)])
+    const schemaRef = schemaOf(record, part)
     if (schemaRef === null) return bytes
     const { decodeValue, readableText, RecordDecoder: Decoder } = await import('@ottla/schema')
     this.#decoder ??= new Decoder(
@@ -70,4 +79,11 @@ export class SchemaRecords {
       )
     }
   }
+}
+
+const SCHEMA_HEADERS = { key: headerName('key'), value: headerName('value') }
+
+function schemaOf(record: ConsumerRecord, part: 'key' | 'value'): ReturnType<typeof detectSchema> {
+  const bytes = record[part]
+  return bytes && detectSchema(bytes, record.headers[SCHEMA_HEADERS[part]])
 }

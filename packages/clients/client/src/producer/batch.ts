@@ -141,7 +141,7 @@ export class Batch {
   }
 
   failed(error: Error): void {
-    for (const pendingSend of this.#pendingSends) pendingSend.failed(error)
+    for (const [i, pendingSend] of this.#pendingSends.entries()) pendingSend.failed(this.#sendIndexes[i]!, error)
     this.#memory.detach()
     this.#notifySettled()
   }

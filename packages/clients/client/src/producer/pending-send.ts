@@ -15,6 +15,13 @@ export interface RecordMetadata {
   readonly logStartOffset: number | null
 }
 
+/** @internal */
+export interface RecordFailure {
+  /** The position of the record in its call. */
+  readonly index: number
+  readonly error: Error
+}
+
 /** One call of `send`. Its records may be in different batches. */
 export class PendingSend {
   readonly size: number
@@ -24,6 +31,8 @@ export class PendingSend {
   /** True if its records for one partition must stay in one batch. */
   readonly isAtomic: boolean
   readonly promise: Promise<RecordMetadata[]>
+  /** If set, it receives the failures, and the call resolves without any results. */
+  readonly #failures: RecordFailure[] | undefined
   readonly #results: RecordMetadata[] = []
   readonly #recordCounts: { failed: number } | undefined
   #unsettledCount: number
@@ -37,7 +46,9 @@ export class PendingSend {
     calledAt: number,
     recordCounts?: { failed: number },
     isAtomic = false,
+    failures?: RecordFailure[],
   ) {
+    this.#failures = failures
     this.isAtomic = isAtomic
     this.#recordCounts = recordCounts
     this.calledAt = calledAt
@@ -45,7 +56,7 @@ export class PendingSend {
     this.codec = codec
     this.#unsettledCount = records
     // Results arrive partition by partition. Writes far beyond its end would turn an array into a hash table.
-    if (records > 1) this.#results.length = records
+    if (records > 1 && failures === undefined) this.#results.length = records
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
@@ -53,20 +64,21 @@ export class PendingSend {
   }
 
   stored(index: number, result: RecordMetadata): void {
-    this.#results[index] = result
+    if (this.#failures === undefined) this.#results[index] = result
     this.#settleRecord()
   }
 
   /** A record has failed. The call rejects when all its records are settled, so that none of them is stored later. */
-  failed(error: Error): void {
+  failed(index: number, error: Error): void {
     if (this.#recordCounts !== undefined) this.#recordCounts.failed++
-    this.#error ??= error
+    if (this.#failures === undefined) this.#error ??= error
+    else this.#failures.push({ index, error })
     this.#settleRecord()
   }
 
   /** Fails a call of which no record has reached a batch. */
   failAll(error: Error): void {
-    for (let left = this.size; left > 0; left--) this.failed(error)
+    for (let index = 0; index < this.size; index++) this.failed(index, error)
   }
 
   /** Rejects the call now, although some of its records are not settled. */

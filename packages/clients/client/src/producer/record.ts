@@ -9,11 +9,11 @@ export interface ProducerRecord<K = Encoded, V = Encoded> {
   /** null deletes the key from a compacted topic (a tombstone). */
   readonly value: V | null
   /** Use an array for several headers with the same name. */
-  readonly headers?: Readonly<Record<string, Encoded | null | readonly (Encoded | null)[]>>
+  readonly headers?: Readonly<Record<string, Encoded | null | readonly (Encoded | null)[]>> | undefined
   /** The default depends on the key. Without a key, the producer chooses any partition. */
-  readonly partition?: number
+  readonly partition?: number | undefined
   /** In ms since the epoch. Default: now. */
-  readonly timestamp?: number | bigint
+  readonly timestamp?: number | bigint | undefined
 }
 
 /** A serialized record with its destination. */

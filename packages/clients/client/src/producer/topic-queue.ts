@@ -200,7 +200,7 @@ export class TopicQueue {
     const partition = chosen >= 0 ? chosen : this.#partitioner.choose(info, this.#queues, record.key, size)
     if (partition >= info.partitions.length) {
       const message = `topic "${this.name}" has no partition ${partition}: its partitions are 0 to ${info.partitions.length - 1}`
-      pendingSend.failed(new KafkaError('INVALID_ARGUMENT', message, { topic: this.name, partition }))
+      pendingSend.failed(index, new KafkaError('INVALID_ARGUMENT', message, { topic: this.name, partition }))
       return
     }
     // Without sequence numbers, send only one batch at a time to keep the order.
