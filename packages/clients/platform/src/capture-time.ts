@@ -11,6 +11,7 @@ export function encodeCaptureTime(time: number): Buffer {
 
 /** Returns undefined if the header is missing or malformed. */
 export function decodeCaptureTime(header: unknown): number | undefined {
-  const text = Buffer.isBuffer(header) ? header.toString('latin1', 0, 17) : ''
+  if (!Buffer.isBuffer(header)) return undefined
+  const text = header.toString('latin1', 0, 17)
   return /^\d{1,16}$/.test(text) ? Number(text) / 1000 : undefined
 }

@@ -21,8 +21,11 @@ const MAX_FETCH_BYTES = 1024 * 1024
 /** Keys, values and headers are views of a fetched or decompressed buffer, and keep all of it in memory. */
 function retainedBytes(records: readonly ConsumerRecord[]): number {
   const buffers = new Set<ArrayBufferLike | undefined>()
+  let last: ArrayBufferLike | undefined
   for (const { key, value, headers } of records) {
-    buffers.add((value ?? key ?? Object.values(headers).flat().find(Boolean))?.buffer)
+    const buffer = (value ?? key ?? Object.values(headers).flat().find(Boolean))?.buffer
+    if (buffer !== last) buffers.add(buffer)
+    last = buffer
   }
   let bytes = 0
   for (const buffer of buffers) bytes += buffer?.byteLength ?? 0
@@ -84,10 +87,10 @@ export class TimestampMerger {
     this.#bufferedCount += records.length
     this.bytes += bytes
     const ready: ConsumerRecord[] = []
-    while (this.#isOverfull || this.#allPartitionsReady()) {
-      const next = this.#takeOldest()
-      if (next === null) break
-      ready.push(next)
+    while (this.#bufferedCount > 0) {
+      if (this.#allPartitionsReady()) this.#takeOldest(ready, Infinity)
+      else if (this.#isOverfull) this.#takeOldest(ready, 1)
+      else break
     }
     return ready
   }
@@ -104,7 +107,7 @@ export class TimestampMerger {
   /** Drains the buffer. */
   rest(): ConsumerRecord[] {
     const ready: ConsumerRecord[] = []
-    for (let next = this.#takeOldest(); next !== null; next = this.#takeOldest()) ready.push(next)
+    while (this.#bufferedCount > 0) this.#takeOldest(ready, Infinity)
     return ready
   }
 
@@ -123,24 +126,27 @@ export class TimestampMerger {
     return true
   }
 
-  #takeOldest(): ConsumerRecord | null {
-    let oldest: Queue | null = null
+  /** Moves the oldest record to `ready`, and those of its batch that follow it in the merge. Ties go by partition. */
+  #takeOldest(ready: ConsumerRecord[], maxCount: number): void {
+    let oldest: Queue | undefined
     let oldestTime = Infinity
+    /** The first time at which another queue takes over. Timestamps are integers. */
+    let endTime = Infinity
     for (const queue of this.#queues.values()) {
       const time = queue.batches[0]?.records[queue.nextIndex]!.timestamp ?? Infinity
-      if (time >= oldestTime) continue
-      oldest = queue
-      oldestTime = time
+      if (time < oldestTime) [oldest, endTime, oldestTime] = [queue, oldestTime, time]
+      else endTime = Math.min(endTime, time + 1)
     }
-    if (oldest === null) return null
-    this.#bufferedCount--
-    const { records, bytes } = oldest.batches[0]!
-    const record = records[oldest.nextIndex++]!
-    if (oldest.nextIndex === records.length) {
-      this.bytes -= bytes
-      oldest.batches.shift()
-      oldest.nextIndex = 0
-    }
-    return record
+    const queue = oldest!
+    const { records, bytes } = queue.batches[0]!
+    const endIndex = Math.min(records.length, queue.nextIndex + maxCount)
+    do {
+      ready.push(records[queue.nextIndex++]!)
+      this.#bufferedCount--
+    } while (queue.nextIndex < endIndex && records[queue.nextIndex]!.timestamp < endTime)
+    if (queue.nextIndex < records.length) return
+    this.bytes -= bytes
+    queue.batches.shift()
+    queue.nextIndex = 0
   }
 }

@@ -9,11 +9,12 @@ import { BadRecord } from '../errors.ts'
 import { describeValue } from '../functions/comparisons.ts'
 import { isNumber } from '../functions/numbers.ts'
 import { parseTime, Time } from '../functions/time.ts'
-import { type Expression, expressionsOf, type Select, type Value } from '../language/syntax.ts'
+import { type Expression, expressionsOf, isStar, type Select, type Value } from '../language/syntax.ts'
 import { isObject, type Row } from '../plan/row.ts'
 import { isPseudoColumn, Scope } from '../plan/scope.ts'
 import { isNotFinite, losesDigits } from '../types/coerce.ts'
 import { type SqlType, typeText } from '../types/type.ts'
+import { JsonFields } from './json-fields.ts'
 
 /** Throws BadRecord. */
 export type RowCheck = (row: Row) => void
@@ -46,6 +47,24 @@ export function rowChecksOf(select: Select, sources: readonly Source[]): (RowChe
       }
     }
   })
+}
+
+/** With more names, comparing each field with all of them costs more than parsing the whole value. */
+const MAX_SELECTED_FIELDS = 16
+
+/** Reads only what the query uses of an undeclared topic. null if it may need whole values, as a join stores them. */
+export function usedFieldsOf(select: Select, sources: readonly Source[]): JsonFields | null {
+  const [source, joined] = sources
+  const hasStar = select.items.some((item) => isStar(item) && item.struct === null)
+  if (source!.value.format !== 'AUTO' || joined !== undefined || hasStar) return null
+  const scope = new Scope(select, sources)
+  const names = new Set(source!.timestamp === null ? [] : [source!.timestamp.column])
+  for (const expression of expressionsOf(select)) {
+    const name = expression.type === 'column' ? scope.find(expression)?.name : undefined
+    if (name?.toUpperCase() === '_VALUE') return null
+    if (name !== undefined) names.add(name)
+  }
+  return names.size > MAX_SELECTED_FIELDS ? null : new JsonFields([...names])
 }
 
 export function describeNonObject(part: 'key' | 'value', value: Value): string {

@@ -1,6 +1,6 @@
 /** Converts a source's records to rows. */
 
-import { type Awaitable, after, recover } from '@ottla/base'
+import { type Awaitable, after } from '@ottla/base'
 import type { RecordHeaders } from '@ottla/client'
 import { readKeyWindow } from '@ottla/client/windowed-key'
 import { CAPTURE_TIME_HEADER, decodeCaptureTime } from '@ottla/platform'
@@ -25,7 +25,8 @@ import {
   refuseChangeEvent,
 } from './captured-rows.ts'
 import { withoutEmbeddedSchema } from './embedded-schema.ts'
-import { describeNonObject, type RowCheck, rowChecksOf } from './inferred-records.ts'
+import { describeNonObject, type RowCheck, rowChecksOf, usedFieldsOf } from './inferred-records.ts'
+import type { JsonFields } from './json-fields.ts'
 import { fromDelimited, fromKafka } from './plain.ts'
 import { plainProtobufCodec, unwrapperFor } from './protobuf.ts'
 import { embeddedTypeOf } from './schema-types.ts'
@@ -49,13 +50,30 @@ function columnsOf(source: Source): ColumnsByRole {
   return columns
 }
 
-interface Input {
-  readonly source: Source
-  readonly columns: ColumnsByRole
+/** A record while it is being read. */
+class Input {
   readonly record: RawRecord
+  readonly context: ReadContext
+  readonly source: Source
   readonly reader: RecordReader
-  readonly onRounded: (message: string) => void
-  readonly usedColumns: ReadContext['usedColumns']
+  /** Describes the first value that did not fit its column exactly. */
+  rounding: string | undefined
+
+  constructor(record: RawRecord, context: ReadContext) {
+    this.record = record
+    this.context = context
+    this.source = context.source
+    this.reader = context.reader
+  }
+
+  get columns(): ColumnsByRole {
+    return columnsOf(this.source)
+  }
+
+  locate(problem: string): string {
+    const { topic, partition, offset } = this.record
+    return `${topic}, partition ${partition}, offset ${offset}: ${problem}`
+  }
 }
 
 export interface ReadContext {
@@ -63,6 +81,7 @@ export interface ReadContext {
   readonly reader: RecordReader
   readonly check: RowCheck | null
   readonly onLoss: LossHandler
+  readonly fields?: JsonFields | null | undefined
   /** For a reader that refuses masks: tags outside of these value columns are tolerated. */
   readonly usedColumns?: readonly string[] | null | undefined
 }
@@ -74,7 +93,8 @@ export function readContextsOf(
   reader: RecordReader,
   onLoss: LossHandler,
 ): ReadContext[] {
-  return rowChecksOf(select, sources).map((check, index) => ({ source: sources[index]!, reader, check, onLoss }))
+  const common = { reader, onLoss, fields: usedFieldsOf(select, sources) }
+  return rowChecksOf(select, sources).map((check, index) => ({ ...common, source: sources[index]!, check }))
 }
 
 /** Like `readContextsOf`, for a persistent query. */
@@ -95,60 +115,61 @@ export function copyContextsOf(
  * Returns null for a bad record that the query may skip. Otherwise fails with SqlError, which names the record. Returns
  * a promise only if it has to wait for the registry.
  */
-export function readRow(
-  record: RawRecord,
-  { source, reader, check, onLoss, usedColumns }: ReadContext,
-): Awaitable<Row | null> {
-  let rounding: string | undefined
-  const input: Input = {
-    source,
-    columns: columnsOf(source),
-    record,
-    reader,
-    usedColumns,
-    onRounded: (message) => void (rounding ??= message),
+export function readRow(record: RawRecord, context: ReadContext): Awaitable<Row | null> {
+  const input = new Input(record, context)
+  try {
+    const row = andThen(input, record.value && readValue(input, record.value), completeRow)
+    const accepted = andThen(input, row, acceptRow)
+    return accepted instanceof Promise ? accepted.catch((error: unknown) => refuseRow(input, error)) : accepted
+  } catch (error) {
+    return refuseRow(input, error)
   }
-  const locate = (problem: string): string =>
-    `${record.topic}, partition ${record.partition}, offset ${record.offset}: ${problem}`
-  const accept = (row: Row): Row => {
-    check?.(row)
-    if (rounding === undefined) return row
-    const problem = locate(`${rounding}. Change its type with "create or replace"`)
-    onLoss('roundsValues', problem, `rounded a record of ${problem}`)
-    return row
-  }
-  return recover<Row | null>(
-    () => after(record.value && readValue(input, record.value), (value) => after(completeRow(input, value), accept)),
-    (error) => {
-      if (!(error instanceof SqlError) || error instanceof LossError) throw error
-      const problem = locate(error.message)
-      if (!(error instanceof BadRecord)) throw new SqlError(problem)
-      onLoss('skipsBadRecords', problem, `skipped a record of ${problem}`)
-      return null
-    },
-  )
+}
+
+/** Like `after`, without a closure for each record. */
+function andThen<A, B>(input: Input, result: Awaitable<A>, next: (input: Input, result: A) => Awaitable<B>) {
+  return result instanceof Promise ? result.then(next.bind(null, input)) : next(input, result)
+}
+
+function acceptRow(input: Input, row: Row): Row {
+  input.context.check?.(row)
+  if (input.rounding === undefined) return row
+  const problem = input.locate(`${input.rounding}. Change its type with "create or replace"`)
+  input.context.onLoss('roundsValues', problem, `rounded a record of ${problem}`)
+  return row
+}
+
+function refuseRow(input: Input, error: unknown): null {
+  if (!(error instanceof SqlError) || error instanceof LossError) throw error
+  const problem = input.locate(error.message)
+  if (!(error instanceof BadRecord)) throw new SqlError(problem)
+  input.context.onLoss('skipsBadRecords', problem, `skipped a record of ${problem}`)
+  return null
 }
 
 function completeRow(input: Input, value: Value): Awaitable<Row> {
-  const { source, record, reader } = input
-  return after(readKey(input), (key): Awaitable<Row> => {
-    const { partition, offset } = record
-    const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
-    let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
-    if (source.timestamp !== null && (source.kind === 'table' || source.isCaptured === true)) {
-      row = { ...row, recordTime: record.timestamp }
-    }
-    const captureTime = decodeCaptureTime(record.headers[CAPTURE_TIME_HEADER])
-    if (captureTime !== undefined) row = { ...row, captureTime }
-    if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
-    const needsIdentity = source.kind === 'table' || source.isDeduplicated === true
-    return after(needsIdentity ? withDecodedId(input, row) : row, (identified): Awaitable<Row> => {
-      if (!reader.needsHeadersOrSize) return identified
-      return reader
-        .maskedHeaders(record)
-        .then((headers) => ({ ...identified, ...headersAndSize(headers, record.value) }))
-    })
-  })
+  const key = readKey(input)
+  return key instanceof Promise ? key.then(rowOf.bind(null, input, value)) : rowOf(input, value, key)
+}
+
+function rowOf(input: Input, value: Value, key: Value[]): Awaitable<Row> {
+  const { source, record } = input
+  const { partition, offset } = record
+  const time = source.timestamp === null || value === null ? record.timestamp : readTimestamp(source, key, value)
+  let row: Row = { id: record.key && record.key.toString('latin1'), value, time, partition, offset, key }
+  if (source.timestamp !== null && (source.kind === 'table' || source.isCaptured === true)) {
+    row = { ...row, recordTime: record.timestamp }
+  }
+  const captureTime = decodeCaptureTime(record.headers[CAPTURE_TIME_HEADER])
+  if (captureTime !== undefined) row = { ...row, captureTime }
+  if (windowSuffixBytes(source) > 0) row = { ...row, window: readWindow(record.key!, source) }
+  const needsIdentity = source.kind === 'table' || source.isDeduplicated === true
+  const identified = needsIdentity ? withDecodedId(input, row) : row
+  return input.reader.needsHeadersOrSize ? andThen(input, identified, withHeadersAndSize) : identified
+}
+
+async function withHeadersAndSize({ reader, record }: Input, row: Row): Promise<Row> {
+  return { ...row, ...headersAndSize(await reader.maskedHeaders(record), record.value) }
 }
 
 /** The bytes of a key change with its schema id, so they cannot identify the row of a table. */
@@ -172,7 +193,7 @@ function headersAndSize(headers: RecordHeaders, value: Buffer | null): Pick<Row,
 function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
   const { source, record, reader } = input
   const { headers } = record
-  if (source.value.format === 'AUTO') return reader.value(source.topic, bytes, headers)
+  if (source.value.format === 'AUTO') return reader.fields(source.topic, bytes, headers, input.context.fields)
   const { value: columns, header: headerColumns } = input.columns
   return after(readValueColumns(input, columns, bytes), (values): Awaitable<Value> => {
     if (values === null || headerColumns.length === 0) return values
@@ -184,7 +205,7 @@ function readValue(input: Input, bytes: Buffer): Awaitable<Value> {
 }
 
 function readValueColumns(input: Input, columns: readonly Column[], bytes: Buffer): Awaitable<JsonObject | null> {
-  const { usedColumns } = input
+  const { usedColumns } = input.context
   if (usedColumns == null) return readColumns(input, 'value', columns, bytes)
   let isMasked = false
   return after(
@@ -233,7 +254,8 @@ function readColumns(
   bytes: Buffer,
   onMasked?: () => void,
 ): Awaitable<JsonObject | null> {
-  const { source, record, reader, onRounded } = input
+  const { source, record, reader } = input
+  const onRounded = (message: string): void => void (input.rounding ??= message)
   const { headers } = record
   const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
   const unwrap = reportingRounding(onRounded, unwrapperFor(source[part]))

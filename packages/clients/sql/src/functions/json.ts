@@ -61,9 +61,9 @@ const MIN_SLICE_LENGTH = 13
 
 /** Copies a value that will be retained, so that it cannot keep a larger string or a fetch buffer alive. */
 export function detachedCopy(value: Value): Value {
-  const mayBeView =
-    typeof value === 'string' ? value.length >= MIN_SLICE_LENGTH : typeof value === 'object' && value !== null
-  return mayBeView ? (parseTyped(stringifyTyped(value)) as Value) : value
+  // Slicing a concatenation first copies it into a new string.
+  if (typeof value === 'string') return value.length < MIN_SLICE_LENGTH ? value : ` ${value}`.slice(1)
+  return typeof value === 'object' && value !== null ? (parseTyped(stringifyTyped(value)) as Value) : value
 }
 
 /** Throws SyntaxError. */

@@ -42,6 +42,8 @@ export interface Context {
   readonly onProblem: ProblemListener
   readonly onLoss: LossHandler
   readonly onSteps?: ((steps: number) => void) | undefined
+  /** Receives the growth of any state that is not in a store, in bytes. */
+  readonly onStateChange?: ((bytes: number) => void) | undefined
 }
 
 /** One component of a result's key. */
@@ -60,9 +62,10 @@ export function nullOnError<Input>(
   { evaluate }: CompiledExpression<Input>,
   text: string,
 ): (input: Input) => Value {
+  const charged = (input: Input): Value => chargeFor(evaluate(input))
   return (input) => {
     try {
-      return withStepLimit(() => chargeFor(evaluate(input)), MAX_STEPS, onSteps)
+      return hasBudget() ? charged(input) : withStepLimit(charged.bind(null, input), MAX_STEPS, onSteps)
     } catch (error) {
       if (!(error instanceof SqlError) || error instanceof LossError) throw error
       // If an outer budget is exhausted, its owner handles the error.

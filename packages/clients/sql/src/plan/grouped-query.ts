@@ -17,6 +17,7 @@ import { MAX_STEPS } from '../functions/work.ts'
 import type { Select, WindowClause } from '../language/syntax.ts'
 import { sizeOf } from '../run/size.ts'
 import { isNumeric, type SqlType } from '../types/type.ts'
+import { BatchGroups } from './batch-groups.ts'
 import { type Context, type KeyPart, keyValues, nullOnError, RESULTS_STORE, withRowBudget } from './context.ts'
 import { compileCondition, compileExpression } from './evaluate.ts'
 import { type Contribution, type Group, Grouping, type GroupState } from './group.ts'
@@ -27,6 +28,7 @@ import { type Projection, planProjection } from './projection.ts'
 import type { Result, Rows, Window } from './row.ts'
 
 const STORE_OPTIONS = { store: RESULTS_STORE, miniBatch: { sizeOf } }
+const SKIPPED: Contribution = { values: [], args: [], isSkipped: true }
 const CENTURY_MS = 100 * 365 * DAY_MS
 
 export interface PlanOutput extends Omit<Projection<never>, 'row'> {
@@ -35,6 +37,8 @@ export interface PlanOutput extends Omit<Projection<never>, 'row'> {
   readonly stored: ((value: unknown, window?: Window) => Result) | null
   /** The result of an aggregate without groups or windows over no rows. */
   readonly emptyResult?: (() => Result) | undefined
+  /** If set, `results` stays empty, and this returns the results once all rows are processed. */
+  readonly finalResults?: (() => Iterable<readonly [key: string, result: Result]>) | undefined
   /** Locates a key in the result store. Default: the hash of the topology key. */
   readonly partitioner?: KeyPartitioner | undefined
 }
@@ -79,16 +83,16 @@ export function planAggregation(
       return passes === true ? { ...state, wasShown: true } : state
     }
   const types = keys.map(({ type }) => type)
+  const resultKey = (key: string, window?: Window): string => (window ? windowKey(key, types, window) : key)
   const resultsOf = (key: string, state: GroupState | null, window?: Window): [string, Result][] => {
     const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
       result.row !== null || (emit !== 'final' && (state === null || alwaysEmits || state.wasShown === true))
-    return shouldEmit ? [[window === undefined ? key : windowKey(key, types, window), result]] : []
+    return shouldEmit ? [[resultKey(key, window), result]] : []
   }
   const initial = (): GroupState => grouping.initial()
   const value = context.layout.groupStateSerde(initial().states)
-  const contribution = (rows: Rows): Contribution =>
-    withRowBudget(context, () => grouping.contribution(rows), { values: [], args: [], isSkipped: true })
+  const contribution = (rows: Rows): Contribution => withRowBudget(context, () => grouping.contribution(rows), SKIPPED)
   const partitioner = partitionerFor(exchange, context.scope.sources[0]!)
   const emptyResult = keys.length > 0 ? undefined : () => stored(initial())
   const table = (states: KTable<string, GroupState>): PlanOutput => {
@@ -98,6 +102,13 @@ export function planAggregation(
   if ('table' in relation) {
     const groups = groupTable(relation.table, contribution, context)
     return table(groups.aggregate(initial, change('add'), change('remove'), { ...tableOptions(grouping, keys), value }))
+  }
+  if (context.isBatch === true && keepsEveryRecord(window)) {
+    const groups = batchGroups(grouping, contribution, window, context)
+    const finalResults: PlanOutput['finalResults'] = () =>
+      Iterator.from(groups).map(({ key, state, window }) => [resultKey(key, window), stored(state, window)])
+    const results = relation.stream.process(groups.processor, { name: 'group' })
+    return { ...columns, results, stored, finalResults, emptyResult: window === null ? emptyResult : undefined }
   }
   const groups = groupStream(relation.stream, contribution, partitioner, context)
   const auxiliary = grouping.needsStore ? distinctStore(window) : undefined
@@ -118,6 +129,25 @@ function windowOf({ window }: OutputClauses, relation: Relation): WindowClause |
     )
   }
   return window
+}
+
+/** True if each record has fixed windows, for which it cannot be late. */
+function keepsEveryRecord(window: WindowClause | null): boolean {
+  return window === null || (window.type !== 'session' && window.graceMs === null && window.retentionMs === null)
+}
+
+function batchGroups(
+  grouping: Grouping,
+  contribution: (rows: Rows) => Contribution,
+  window: WindowClause | null,
+  { layout, onStateChange }: Context,
+): BatchGroups {
+  const contributionOf = (rows: Rows): Contribution | null => {
+    const found = contribution(rows)
+    return hasGroup(found, layout) ? found : null
+  }
+  const windows = window && new TimeWindows({ sizeMs: window.sizeMs, advanceMs: window.advanceMs })
+  return new BatchGroups({ grouping, contributionOf, windows, onStateChange })
 }
 
 function groupTable(tuples: KTable<string, Rows>, contributionOf: (rows: Rows) => Contribution, { layout }: Context) {

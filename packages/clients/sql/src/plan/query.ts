@@ -83,6 +83,7 @@ export interface PlanOptions {
   readonly firstVersionTime?: Context['firstVersionTime']
   /** Receives each use of an aggregate. States are stored in the order of first use. */
   readonly onAggregate?: Context['onAggregate']
+  readonly onStateChange?: Context['onStateChange']
   readonly disabledRules?: readonly RuleName[] | undefined
   /** See `RuleContext`. */
   readonly hasSinglePartition?: boolean | undefined
@@ -134,6 +135,7 @@ function contextFor(select: Select, logical: LogicalPlan, scope: Scope, options:
     onLoss,
     onSteps,
     onAggregate: options.onAggregate,
+    onStateChange: options.onStateChange,
     isBatch,
     firstVersionTime,
   }
@@ -226,18 +228,21 @@ function planStateless(
   const { resultsOf, ...columns } = rowResults(clauses, keys, context, kind)
   const passesWhere = input.type === 'filter' ? predicateOf(input.condition, context) : () => true
   const keepsKey = clauses.partitionBy.length === 0
+  const withKeyFields = ({ row: columns, order, key }: Result, row: Row): Result => {
+    const result = keepsKey ? { row: columns, order, key, id: row.keyBytes ?? row.id } : { row: columns, order, key }
+    return row.window === undefined ? result : { ...result, window: row.window }
+  }
+  const tombstone = (row: Row): Result[] => [
+    withKeyFields({ row: null, order: [], key: keys.map((key) => key.evaluate([row])) }, row),
+  ]
   const resultsFor = (row: Row): Result[] => {
-    const keyFields = { ...(keepsKey && { id: row.keyBytes ?? row.id }), ...(row.window && { window: row.window }) }
-    const tombstone = (): Result[] => [
-      { row: null, order: [], key: keys.map((key) => key.evaluate([row])), ...keyFields },
-    ]
     if (kind === 'table' && row.id === null) return []
     // As in ksqlDB, a tombstone passes through a stream, unless there is a "where". Only `_value` makes it a row.
     if (row.value === null && kind === 'stream' && !readsTombstones) {
-      return input.type === 'filter' ? [] : tombstone()
+      return input.type === 'filter' ? [] : tombstone(row)
     }
-    if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone() : []
-    return resultsOf([row]).map((result) => ({ ...result, ...keyFields }))
+    if ((row.value === null && kind === 'table') || !passesWhere([row])) return kind === 'table' ? tombstone(row) : []
+    return resultsOf([row]).map((result) => withKeyFields(result, row))
   }
   const isStored = exchange !== null
   const keyFor = (result: Result, { id, keyBytes }: Row): [string, Result] => {

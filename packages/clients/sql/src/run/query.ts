@@ -1,4 +1,4 @@
-import { type Awaitable, after, Mutex, recover, sleep } from '@ottla/base'
+import { type Awaitable, Mutex, sleep } from '@ottla/base'
 import { type ConsumerRecord, type PartitionRange, type ReadOptions, readRanges } from '@ottla/client'
 import { RECORD_OVERHEAD_BYTES, sizeOfRecords, TimestampMerger } from '@ottla/platform'
 import { ProcessingError } from '@ottla/streams'
@@ -9,7 +9,7 @@ import { type ReadContext, readContextsOf, readRow } from '../formats/reader.ts'
 import type { Select, SourceKind, Statement } from '../language/syntax.ts'
 import { lossHandler } from '../losses.ts'
 import { planQuery, type QueryPlan, type ResultMetadata } from '../plan/query.ts'
-import type { JsonObject, Result } from '../plan/row.ts'
+import type { JsonObject, Result, Row } from '../plan/row.ts'
 import { type Environment, startOf } from './environment.ts'
 import {
   defaultIdleTimeoutMs,
@@ -78,6 +78,19 @@ export interface OpenOptions {
   readonly onMemory?: (bytes: number) => void
 }
 
+class StateSize {
+  bytes = 0
+  readonly add = (bytes: number): void => void (this.bytes += bytes)
+}
+
+interface RunOptions {
+  readonly ends: boolean
+  readonly isLog: boolean
+  readonly onMemory: OpenOptions['onMemory']
+  readonly work: RecordSteps
+  readonly state: StateSize
+}
+
 /**
  * A planned, transient `select`. It runs inside this process, with its state in memory. It needs only the permission to
  * read, and leaves no topics or groups behind.
@@ -100,6 +113,7 @@ export class Query implements ResultMetadata {
   readonly #readContexts: readonly ReadContext[]
   readonly #topology: LocalTopology
   readonly #emptyResult: QueryPlan['emptyResult']
+  readonly #finalResults: QueryPlan['finalResults']
   #hasResults = false
   /** Results not yet delivered to the view. */
   #results: Result[] = []
@@ -112,7 +126,7 @@ export class Query implements ResultMetadata {
   readonly #times: PartitionTimes | null
   /** A bounded query accepts its records in any order, unless it sets a grace period. */
   readonly #dropsLateRecords: boolean
-  #stateBytes = 0
+  readonly #state: StateSize
   /** The size of the undelivered results and changes. */
   #pendingBytes = 0
   /** The keys, values and headers of the records in progress. */
@@ -150,8 +164,10 @@ export class Query implements ResultMetadata {
       tolerances: environment,
     }
     const work = new RecordSteps(environment.cpu)
+    const state = new StateSize()
+    const limits = { onSteps: onMemory && work.add, onStateChange: onMemory && state.add }
     const plan = await planWithRareColumns({ select, text }, inputs, environment, () =>
-      planQuery(select, { ...options, onSteps: onMemory && work.add, lifetime: ends ? 'ends' : 'continuous' }),
+      planQuery(select, { ...options, ...limits, lifetime: ends ? 'ends' : 'continuous' }),
     )
     if (select.emit !== null) refuseProvisionalRows(select, environment)
     // As in ksqlDB, the limit of a push query counts its changes.
@@ -160,7 +176,7 @@ export class Query implements ResultMetadata {
       plan,
       isTemporal ? await withWholeTransactions(select, inputs, environment) : inputs,
       environment,
-      { ends, isLog: emitsChangelog, onMemory, work },
+      { ends, isLog: emitsChangelog, onMemory, work, state },
     )
     if (!isTemporal || inputs.sources[0]!.kind === 'table') query.#trackMovedKeys()
     await query.#checkWriters(catalog)
@@ -176,12 +192,7 @@ export class Query implements ResultMetadata {
     plan: QueryPlan,
     inputs: Inputs,
     environment: Environment,
-    {
-      ends,
-      isLog: emitsChangelog,
-      onMemory,
-      work,
-    }: { ends: boolean; isLog: boolean; onMemory: OpenOptions['onMemory']; work: RecordSteps },
+    { ends, isLog: emitsChangelog, onMemory, work, state }: RunOptions,
   ) {
     const { select, kind, columns, builder, results } = plan
     this.select = select
@@ -191,6 +202,8 @@ export class Query implements ResultMetadata {
     this.#isChronological = plan.isChronological
     this.ends = ends
     this.#emptyResult = plan.emptyResult
+    this.#finalResults = plan.finalResults
+    this.#state = state
     this.#rows = new ResultTable(select, onMemory !== undefined)
     this.#onMemory = onMemory
     this.#stepCounter = work
@@ -213,7 +226,7 @@ export class Query implements ResultMetadata {
     this.#dropsLateRecords = !ends || hasGracePeriod(select)
     this.#topology = new LocalTopology(builder.build(), {
       hasWatermarks,
-      onStateChange: onMemory && ((bytes) => void (this.#stateBytes += bytes)),
+      onStateChange: onMemory && state.add,
       onLateRecord: lateRecordHandler(select, environment, environment.onProblem),
     })
     const bounds = inputs.bounds[0]!
@@ -254,6 +267,7 @@ export class Query implements ResultMetadata {
         false,
       )
     }
+    await this.#emitFinalResults(view)
     if (this.select.emit === null && this.#emptyResult !== undefined && !this.#hasResults) {
       this.#collectResult('', this.#emptyResult())
       await this.#emit(view, false)
@@ -378,15 +392,29 @@ export class Query implements ResultMetadata {
 
   /** Emits the results that `time` makes final. */
   async #advanceWatermark(time: number, view: View, isCaughtUp: boolean): Promise<void> {
+    await this.#topology.advanceWatermark(time, this.#pauser(view, isCaughtUp)).catch(rethrowSqlError)
+    await this.#emit(view, isCaughtUp)
+  }
+
+  async #emitFinalResults(view: View): Promise<void> {
+    if (this.#finalResults === undefined) return
+    const pause = this.#pauser(view, false)
+    for (const [key, result] of this.#finalResults()) {
+      this.#collectResult(key, result)
+      await pause()
+    }
+    await this.#emit(view, false)
+  }
+
+  /** Returns the function to await after each of a long series of results. */
+  #pauser(view: View, isCaughtUp: boolean): () => Promise<void> {
     const timeSlice = new TimeSlice(this.#environment.kafka.engine.world.clock, this.#environment.cpu)
-    const pause = async (): Promise<void> => {
+    return async () => {
       this.#stepCounter.reset()
       if (!timeSlice.isOver) return
       await this.#emit(view, isCaughtUp)
       await timeSlice.pause()
     }
-    await this.#topology.advanceWatermark(time, pause).catch(rethrowSqlError)
-    await this.#emit(view, isCaughtUp)
   }
 
   #historyOf(sourceIndex: number): Promise<PartitionRange[]> {
@@ -422,7 +450,7 @@ export class Query implements ResultMetadata {
   #reportMemory(): void {
     let orderingBytes = this.#merger?.bytes ?? 0
     for (const { bytes } of this.#superseded.values()) orderingBytes += bytes
-    this.#onMemory?.(this.#stateBytes + this.#inputBytes + this.#pendingBytes + this.#rows.bytes + orderingBytes)
+    this.#onMemory?.(this.#state.bytes + this.#inputBytes + this.#pendingBytes + this.#rows.bytes + orderingBytes)
   }
 
   /** Feeds records to the given sources that read their topic. Returns non-null once the limit is reached. */
@@ -461,22 +489,23 @@ export class Query implements ResultMetadata {
   }
 
   #feed(sourceIndex: number, record: ConsumerRecord): Awaitable<void> {
-    const source = this.#inputs.sources[sourceIndex]!
     if (sourceIndex === 0) this.#progress.records++
-    return after(readRow(record, this.#readContexts[sourceIndex]!), (row) => {
-      const partitionTime = this.#times?.observe(
-        sourceIndex,
-        record,
-        row !== null && hasEventTime(source, row) ? row.time : -1,
-      )
-      if (row === null || this.#superseded.get(sourceIndex)?.accept(record, row.id) === false) return undefined
-      return recover(
-        () => this.#topology.process(sourceIndex, row, this.#dropsLateRecords ? partitionTime : -1),
-        (error) => {
-          throw withRecordContext(error, record)
-        },
-      )
-    })
+    const row = readRow(record, this.#readContexts[sourceIndex]!)
+    if (row instanceof Promise) return row.then(this.#feedRow.bind(this, sourceIndex, record))
+    return this.#feedRow(sourceIndex, record, row)
+  }
+
+  #feedRow(sourceIndex: number, record: ConsumerRecord, row: Row | null): Awaitable<void> {
+    const source = this.#inputs.sources[sourceIndex]!
+    const time = row !== null && hasEventTime(source, row) ? row.time : -1
+    const partitionTime = this.#times?.observe(sourceIndex, record, time)
+    if (row === null || this.#superseded.get(sourceIndex)?.accept(record, row.id) === false) return undefined
+    try {
+      const pending = this.#topology.process(sourceIndex, row, this.#dropsLateRecords ? partitionTime : -1)
+      return pending instanceof Promise ? pending.catch(throwWithRecordContext.bind(null, record)) : undefined
+    } catch (error) {
+      return throwWithRecordContext(record, error)
+    }
   }
 
   async #emit(view: View, isCaughtUp: boolean): Promise<void> {
@@ -521,8 +550,8 @@ function rethrowSqlError(error: unknown): never {
 }
 
 /** Names the record that does not fit the query. */
-function withRecordContext(error: unknown, { topic, partition, offset }: ConsumerRecord): unknown {
+function throwWithRecordContext({ topic, partition, offset }: ConsumerRecord, error: unknown): never {
   const cause = error instanceof ProcessingError ? error.cause : error
-  if (!(cause instanceof SqlError || cause instanceof TooManyRows)) return error
-  return new SqlError(`${topic}, partition ${partition}, offset ${offset}: ${cause.message}`)
+  if (!(cause instanceof SqlError || cause instanceof TooManyRows)) throw error
+  throw new SqlError(`${topic}, partition ${partition}, offset ${offset}: ${cause.message}`)
 }

@@ -1,6 +1,7 @@
 import { type Awaitable, after, type RegistryConnection, readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
+import { NO_HEADERS } from '@ottla/client/internal'
 import { CAPTURE_TIME_HEADER } from '@ottla/platform'
 import {
   type DecodeResult,
@@ -23,6 +24,7 @@ import { decodeSchemaless } from '@ottla/schema/schemaless'
 import type { Format } from '../catalog/source.ts'
 import { BadRecord, SqlError } from '../errors.ts'
 import { withDatabaseTypes } from '../formats/database-types.ts'
+import type { JsonFields } from '../formats/json-fields.ts'
 import { typeOfSchema } from '../formats/schema-types.ts'
 import { SCHEMA_TYPES } from '../formats/schemas.ts'
 import { digestOf } from '../functions/distinct-sets.ts'
@@ -83,6 +85,8 @@ export class RecordReader {
   readonly #options: ReaderOptions
   readonly #evolution: SchemaEvolution | undefined
   readonly #types = new Map<unknown, SqlType>()
+  /** Holds only for the current synchronous run of records, during which no news of a tag can arrive. */
+  readonly #unmaskedTopics: Record<KeyOrValue, string | null> = { key: null, value: null }
 
   /** Most queries do not use the keys, which then need no registry. Without `select`, only values are read. */
   constructor(decoder: RecordDecoder, select: Select | null, options: ReaderOptions) {
@@ -103,12 +107,31 @@ export class RecordReader {
     format?: Format,
     onMasked?: () => void,
   ): Awaitable<Value> {
+    if (this.#isPlain(topic, bytes, headers, part)) return plainValue(bytes)
     const payload = detectSchema(bytes, headers[headerName(part)])
     const source = { topic, part, headers, format, onMasked }
     return after(payload === null ? undefined : this.#decode(source, payload, false), (value) => {
       if (value !== undefined) return value
       return after(this.#maskOf(source, null), (mask) => (mask === null ? plainValue(bytes) : maskedPlain(bytes, mask)))
     })
+  }
+
+  /** Like `value`, except that a plain object may come with only the fields that `selected` reads. */
+  fields(topic: string, bytes: Buffer, headers: RecordHeaders, selected?: JsonFields | null): Awaitable<Value> {
+    const isPlain = selected != null && this.#isPlain(topic, bytes, headers, 'value')
+    return (isPlain ? selected.read(bytes) : null) ?? this.value(topic, bytes, headers)
+  }
+
+  /** True if the bytes are known to have neither a schema nor a mask. */
+  #isPlain(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue): boolean {
+    const hasHeaders = !isEmpty(headers)
+    if (detectSchema(bytes, hasHeaders ? headers[headerName(part)] : undefined) !== null) return false
+    if (!hasHeaders && this.#unmaskedTopics[part] === topic) return true
+    const mask = this.#options.masks?.of({ topics: topicsOf({ topic, headers }), part, schema: null })
+    if (mask instanceof Promise || mask?.isNeeded === true) return false
+    if (this.#unmaskedTopics[part] === null) void Promise.resolve().then(() => (this.#unmaskedTopics[part] = null))
+    this.#unmaskedTopics[part] = topic
+    return true
   }
 
   /** True if a tag masks these bytes. If `bytes` is null, checks the tags of the topic. */
@@ -314,11 +337,15 @@ export class RecordReader {
 }
 
 /** The topic, and for a dead letter also its original topic. */
-function topicsOf({ topic, headers }: PayloadContext): string[] {
+function topicsOf({ topic, headers }: Pick<PayloadContext, 'topic' | 'headers'>): string[] {
   const lastValues = []
   for (const key in headers) lastValues.push({ key, value: [headers[key]].flat().at(-1) ?? null })
   const origin = lastValues.length === 0 ? null : originOf(lastValues)
   return origin === null ? [topic] : [topic, origin]
+}
+
+function isEmpty(headers: RecordHeaders): boolean {
+  return headers === NO_HEADERS || Object.keys(headers).length === 0
 }
 
 function usesSchemas(format: Format | undefined): boolean {
