@@ -1,6 +1,8 @@
 /** Brokers that declare their machine. */
+
 import { type NewTopic } from '@ottla/client'
 import { fetchLayout, type PlanGoals, planMoves } from '@ottla/client/moves'
+import { brokerRegistrationOf, registerBrokerRecordOf } from '@ottla/metadata'
 import { prepareCompacted } from '@ottla/platform'
 import { expect, it } from 'vitest'
 import { replicationAdvice } from '../config/replication-advice.ts'
@@ -94,4 +96,23 @@ it('counts a single machine as one broker for the topics of services and coordin
   expect(replicasOf('state')[0]).toHaveLength(1)
   const { config, metadata } = cluster.node(1).broker
   expect(replicationAdvice(config, metadata.image)[0]).toMatch(/1 machine.*replication.factor=1.*shared.replicas/)
+})
+
+it('lets the balancer replace a dead broker only within its machine', async () => {
+  const { cluster, clock, replicasOf, lettersOf, create } = await startOn('aabbcc', {
+    'ottla.balancer.mode': 'on',
+    'ottla.balancer.interval.ms': '5000',
+    'ottla.balancer.dead.broker.timeout.ms': '30000',
+  })
+  await create({ partitions: 4, replicationFactor: 3 })
+  for (const id of [4, 5, 6]) await cluster.stop(id)
+  await clock.runFor(120_000)
+  expect(replicasOf('orders').map((replicas) => lettersOf(replicas))).toEqual(Array(4).fill('abc'))
+  expect(replicasOf('orders').flat()).not.toContain(4)
+})
+
+it('keeps the machine in a snapshot of the metadata', async () => {
+  const { cluster } = await startOn('a')
+  const snapshot = registerBrokerRecordOf(cluster.node(1).metadataImage.cluster.broker(1)!, 30)
+  expect(brokerRegistrationOf(snapshot).machine).toEqual({ name: 'a', allowsSharedReplicas: false })
 })
