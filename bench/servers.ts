@@ -58,9 +58,13 @@ export function programOf(kind: ServerKind | 'kafka-4.3.1'): Program {
 
 /** Ottla as `npm start` runs it in that checkout: the published bundle, built from the current sources. */
 export async function programOfCheckout(checkout: string): Promise<Program> {
+  return ottlaProgram([await commandOfCheckout(checkout)])
+}
+
+export async function commandOfCheckout(checkout: string): Promise<string> {
   const url = pathToFileURL(join(checkout, 'tools', 'command.mjs'))
   const tools = (await import(url.href)) as { currentBundle(): Promise<string> }
-  return ottlaProgram([join(await tools.currentBundle(), 'command.js')])
+  return join(await tools.currentBundle(), 'command.js')
 }
 
 function ottlaProgram(args: readonly string[]): Program {

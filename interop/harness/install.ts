@@ -337,6 +337,8 @@ const INSTALLERS = {
   'osv-scanner': (): void => conda('osv-scanner', '2.2.2'),
   'docker-registry': (): void => debian({ 'docker-registry': 'docker-registry' }),
   kcat: (): void => debian({ kcat: 'kcat' }),
+  duckdb: (): void => pip('duckdb', 'duckdb.txt'),
+  time: (): void => debian({ '/usr/bin/time': 'time' }),
   'network-tools': (): void => debian({ ip: 'iproute2', nft: 'nftables' }),
   'file-systems': (): void =>
     debian({ 'mkfs.ext4': 'e2fsprogs', 'mkfs.xfs': 'xfsprogs', 'mkfs.btrfs': 'btrfs-progs', cc: 'build-essential' }),
