@@ -170,6 +170,8 @@ Examples:
     .action(async (options: StartOptions) => await (await import('./commands/start.ts')).start(options))
 }
 
+const BROKER_OPTION = ['--broker <id>', 'one of the brokers of `ottla start --brokers` (default: node.id)'] as const
+
 function addStorageCommand(root: Command): void {
   const storage = root
     .command('storage')
@@ -179,6 +181,7 @@ function addStorageCommand(root: Command): void {
     .description("formats a node's log directories")
     .requiredOption('-t, --cluster-id <id>', 'cluster id, for example from random-uuid')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .option('-s, --standalone', 'make this node the only controller of a new cluster')
     .option('-r, --release-version <version>', 'use the features of this release, for example 4.2 (default: 4.3-IV0)')
     .option('-f, --feature <name=level>', 'set a feature level; may be repeated', collect, [])
@@ -194,6 +197,7 @@ function addStorageCommand(root: Command): void {
     .command('info')
     .description('shows which cluster and node the directories belong to')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .action(
       async (options: StorageInfoOptions) => await (await import('./commands/storage-info.ts')).storageInfo(options),
     )
@@ -210,6 +214,7 @@ function addRecoveryCommands(storage: Command): void {
     .command('recover')
     .description('replays the write-ahead log after a crash, so that Apache Kafka can start on the directories')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .action(
       async (options: StorageRecoverOptions) =>
         await (await import('./commands/storage-recover.ts')).storageRecover(options),
@@ -218,6 +223,7 @@ function addRecoveryCommands(storage: Command): void {
     .command('accept-loss')
     .description('shows the records that this stopped node has lost, and lets it start without them')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .option(
       '--add-scram <user>',
       'add a user to rebuilt metadata, as in `storage format`; may be repeated',
@@ -240,6 +246,7 @@ function addRecoveryCommands(storage: Command): void {
       .command(name)
       .description(description)
       .requiredOption('-c, --config <file>', 'server.properties')
+      .option(...BROKER_OPTION)
       .option('--dry-run', 'show what may be lost without changing anything')
       .option('-y, --yes', 'do not ask for confirmation')
       .action(
@@ -267,6 +274,7 @@ function addStraysCommand(storage: Command): void {
   addOutputOptions(storage.command('strays'))
     .description('lists the logs that this node has set aside in -stray directories')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .action(
       async (options: ListStraysOptions) => await (await import('./commands/storage-strays.ts')).listStrays(options),
     )
@@ -275,6 +283,7 @@ function addStraysCommand(storage: Command): void {
     .description("deletes this node's -stray directories; the node may be running")
     .argument('[directories...]', 'names or paths from `storage strays`')
     .requiredOption('-c, --config <file>', 'server.properties')
+    .option(...BROKER_OPTION)
     .option('--all', 'delete all stray directories')
     .option('--dry-run', 'show what would be deleted without deleting it')
     .option('-y, --yes', 'do not ask for confirmation')

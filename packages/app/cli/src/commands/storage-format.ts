@@ -18,7 +18,7 @@ import {
   NodeRandom,
 } from '@ottla/server'
 import { parseKeyValues } from '../input/key-values.ts'
-import { readConfig } from '../node/config-file.ts'
+import { type BrokerSelection, readBrokerConfig } from '../machine/select-broker.ts'
 import { createScramUserRecord } from './scram-users.ts'
 
 export interface FormatOptions {
@@ -32,12 +32,10 @@ export interface FormatOptions {
   readonly addScram: readonly string[]
 }
 
-export interface StorageFormatOptions extends FormatOptions {
-  readonly config: string
-}
+export type StorageFormatOptions = FormatOptions & BrokerSelection
 
 export async function storageFormat(options: StorageFormatOptions): Promise<void> {
-  await formatDirectories(await readConfig(options.config), options)
+  await formatDirectories(await readBrokerConfig(options), options)
 }
 
 export async function formatDirectories(config: BrokerConfig, options: FormatOptions): Promise<void> {

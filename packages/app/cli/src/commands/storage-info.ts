@@ -5,14 +5,12 @@
 import { type Disk, DiskError } from '@ottla/base'
 import { type MetaProperties, readMetaProperties } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'
-import { readConfig } from '../node/config-file.ts'
+import { type BrokerSelection, readBrokerConfig } from '../machine/select-broker.ts'
 
-export interface StorageInfoOptions {
-  readonly config: string
-}
+export type StorageInfoOptions = BrokerSelection
 
 export async function storageInfo(options: StorageInfoOptions): Promise<void> {
-  const config = await readConfig(options.config)
+  const config = await readBrokerConfig(options)
   const info = await inspect(new NodeDisk(), directoriesOf(config).sort())
   process.stdout.write(formatInfo(info))
   if (info.problems.length > 0) process.exitCode = 1

@@ -5,7 +5,7 @@ import { CliError } from '@ottla/host/process'
 import { checkForLosses, findLogs, isNoSpace, type LogDir, type LogWorld, MoveMarkers } from '@ottla/log'
 import { hasOtherControllers, NodeClock, NodeDisk, NodeRandom, openStorage } from '@ottla/server'
 import { parseKeyValues } from '../input/key-values.ts'
-import { readConfig } from '../node/config-file.ts'
+import { type BrokerSelection, readBrokerConfig } from '../machine/select-broker.ts'
 import { isMetadataDamaged, planMetadataRebuild, type RecoveredNode } from '../node/metadata-loss.ts'
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { ACCEPTANCE_EFFECTS, formatDataLoss } from '../output/data-loss.ts'
@@ -14,9 +14,7 @@ import { createScramUserRecord } from './scram-users.ts'
 
 const REPLICATE_ADVICE = 'Start Ottla, which replicates it from the other controllers.'
 
-export interface StorageRecoverOptions {
-  readonly config: string
-}
+export type StorageRecoverOptions = BrokerSelection
 
 export interface AcceptLossOptions extends StorageRecoverOptions, ConfirmOptions {
   readonly addScram: readonly string[]
@@ -103,7 +101,7 @@ async function withRecoveredDirs(
   options: StorageRecoverOptions,
   work: (dirs: readonly LogDir[], node: RecoveredNode) => Promise<void>,
 ): Promise<void> {
-  const config = await readConfig(options.config)
+  const config = await readBrokerConfig(options)
   const world: LogWorld = {
     disk: new NodeDisk(),
     clock: new NodeClock(),

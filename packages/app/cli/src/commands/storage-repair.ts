@@ -29,14 +29,12 @@ import {
   skipAheadRecords,
   suspensionRecords,
 } from '@ottla/server'
-import { readConfig } from '../node/config-file.ts'
+import { type BrokerSelection, readBrokerConfig } from '../machine/select-broker.ts'
 import { formatOverrides } from '../node/config-overrides.ts'
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { pluralize, print, printNote } from '../output/print.ts'
 
-export interface StorageRepairOptions extends ConfirmOptions {
-  readonly config: string
-}
+export type StorageRepairOptions = ConfirmOptions & BrokerSelection
 
 interface RecoverQuorumOptions extends StorageRepairOptions {
   readonly from?: string
@@ -61,7 +59,7 @@ const NEXT_STEPS = `1. Format each replaced disk with --ignore-formatted, and on
 5. Resume retention and compaction with the undo commands above.`
 
 export async function storageRecoverQuorum(options: RecoverQuorumOptions): Promise<void> {
-  const config = await readConfig(options.config)
+  const config = await readBrokerConfig(options)
   const { metadataLogDir, isController, nodeId } = config
   const { from } = options
   if (!isController && options.dryRun !== true) {
@@ -142,7 +140,7 @@ async function planRecovery(
 }
 
 export async function storageResetMetadata(options: StorageRepairOptions): Promise<void> {
-  const config = await readConfig(options.config)
+  const config = await readBrokerConfig(options)
   if (!hasOtherControllers(config, hostname())) {
     throw new CliError(
       'cannot reset the metadata: this node is the only controller, so there is no other copy of the metadata',
@@ -161,7 +159,7 @@ ${IMPORT_ADVICE}.\n`)
 }
 
 export async function storageRestoreIdentity(options: StorageRepairOptions): Promise<void> {
-  const config = await readConfig(options.config)
+  const config = await readBrokerConfig(options)
   const world = { disk: new NodeDisk(), clock: new NodeClock() }
   const results = await Promise.all(directoriesOf(config).map((dir) => findIdentityMismatch(world.disk, dir)))
   const mismatches = results.filter((mismatch) => mismatch !== null)

@@ -6,17 +6,15 @@ import { pushAll } from '@ottla/base/arrays'
 import { CliError } from '@ottla/host/process'
 import { findStrayDirectories, type StrayDirectory } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'
-import { readConfig } from '../node/config-file.ts'
+import { type BrokerSelection, readBrokerConfig } from '../machine/select-broker.ts'
 import { type ConfirmOptions, confirmChange } from '../output/confirm.ts'
 import { type Columns, type Format, pluralize, printNote, printRows } from '../output/print.ts'
 
-export interface ListStraysOptions {
-  readonly config: string
+export interface ListStraysOptions extends BrokerSelection {
   readonly output: Format
 }
 
-export interface RemoveStraysOptions extends ConfirmOptions {
-  readonly config: string
+export interface RemoveStraysOptions extends ConfirmOptions, BrokerSelection {
   readonly all?: boolean
 }
 
@@ -26,8 +24,9 @@ const COLUMNS: Columns<StrayDirectory> = {
   MODIFIED: ({ modifiedMs }) => new Date(modifiedMs).toISOString(),
 }
 
-export async function listStrays({ config, output }: ListStraysOptions): Promise<void> {
-  const strays = await findStrays(config)
+export async function listStrays(options: ListStraysOptions): Promise<void> {
+  const strays = await findStrays(options)
+  const { output } = options
   if (strays.length === 0 && output === 'table') printNote('There are no stray directories.')
   else printRows(strays, output, COLUMNS)
 }
@@ -35,7 +34,7 @@ export async function listStrays({ config, output }: ListStraysOptions): Promise
 export async function removeStrays(names: readonly string[], options: RemoveStraysOptions): Promise<void> {
   const { all = false } = options
   if (all ? names.length > 0 : names.length === 0) throw new CliError('specify the directories to remove, or use --all')
-  const strays = await findStrays(options.config)
+  const strays = await findStrays(options)
   const selected = all ? strays : names.flatMap((name) => select(strays, name))
   if (selected.length === 0) return printNote('There are no stray directories.')
   printRows(selected, 'table', COLUMNS)
@@ -55,10 +54,10 @@ function select(strays: readonly StrayDirectory[], name: string): StrayDirectory
   return matches
 }
 
-async function findStrays(configFile: string): Promise<StrayDirectory[]> {
+async function findStrays(options: BrokerSelection): Promise<StrayDirectory[]> {
   const disk = new NodeDisk()
   const strays: StrayDirectory[] = []
-  for (const dir of directoriesOf(await readConfig(configFile))) {
+  for (const dir of directoriesOf(await readBrokerConfig(options))) {
     try {
       pushAll(strays, await findStrayDirectories(disk, dir))
     } catch (error) {

@@ -19,13 +19,17 @@ export function brokerIdOf(path: string): number | null {
   return name.startsWith(BROKER_DIR_PREFIX) ? Number.parseInt(name.slice(BROKER_DIR_PREFIX.length), 10) : null
 }
 
+/** Looks only in the metadata directory, where every broker has data. The others may be on failed disks. */
+export async function storedBrokerIds(disk: Disk, { metadataLogDir }: BrokerConfig): Promise<Set<number>> {
+  return new Set((await namesIn(disk, metadataLogDir))?.flatMap((name) => brokerIdOf(name) || []))
+}
+
 /** Throws CliError if a broker's data is missing, or belongs to a broker that would not start. Changes nothing. */
 export async function checkBrokerDirs(
   disk: Disk,
   [first, ...others]: readonly [BrokerConfig, ...BrokerConfig[]],
 ): Promise<void> {
-  // Every broker has a subdirectory here. The other directories may be on failed disks.
-  const stored = new Set((await namesIn(disk, first.metadataLogDir))?.flatMap((name) => brokerIdOf(name) || []))
+  const stored = await storedBrokerIds(disk, first)
   for (const id of stored) {
     const isStarted = others.some(({ nodeId }) => nodeId === id)
     for (const dir of directoriesOf(first).map((parent) => brokerDir(parent, id))) {

@@ -35,6 +35,16 @@ export function deriveBrokers(config: BrokerConfig): [BrokerConfig, ...BrokerCon
   return [first, ...others]
 }
 
+/** Ignores the number of brokers, which may have been an option of the command. Throws ConfigError. */
+export function brokerWithId(first: BrokerConfig, id: string): BrokerConfig {
+  const index = /^\d{1,9}$/.test(id) ? (Number(id) - first.nodeId) / ID_STEP : -1
+  if (index === 0) return first
+  if (index > 0 && Number.isInteger(index)) return deriveBroker(first, index, machineLayoutOf(first).portStep)
+  throw new ConfigError(
+    `this machine has no broker ${id}: its ids are ${first.nodeId}, ${first.nodeId + ID_STEP} and so on`,
+  )
+}
+
 function deriveBroker(first: BrokerConfig, index: number, portStep: number): BrokerConfig {
   const id = first.nodeId + index * ID_STEP
   const shifted = (listeners: readonly ListenerConfig[]): string =>

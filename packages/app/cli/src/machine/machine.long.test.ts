@@ -1,6 +1,6 @@
 /** `ottla start --brokers N` with real processes. */
 import { execFileSync } from 'node:child_process'
-import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { randomUuid } from '@ottla/base'
 import { Kafka } from '@ottla/client'
@@ -122,6 +122,13 @@ it('grows a single broker, restarts killed brokers, and abandons no data', { tim
   expect(existsSync(last)).toBe(false)
   renameSync(`${data}.away`, last)
 
+  const identity = join(last, 'meta.properties')
+  writeFileSync(identity, readFileSync(identity, 'utf8').replace('node.id=20001', 'node.id=7'))
+  const refused = await ottla(['start', '-c', file, '--brokers', '3'])
+  expect(refused.err).toContain(`ottla storage restore-identity --broker 20001 -c ${file}`)
+  expect(await ottla(['storage', 'restore-identity', '--broker', '20001', '-c', file, '-y'])).toMatchObject({ code: 0 })
+  expect(await failureOf(['storage', 'info', '--broker', '20002', '-c', file])).toContain('no broker 20002')
+
   const again = await start(3)
   expect(await countRecords(again, 'after')).toBe(200)
   expect(await ottla(['cluster', 'drain', '10001', '20001', '--yes', '-b', addressOf(again)])).toMatchObject({
@@ -130,7 +137,13 @@ it('grows a single broker, restarts killed brokers, and abandons no data', { tim
   await stop(again)
   expect(again.err.match(/ stopped broker_id=\d+/g)!.at(-1)).toBe(' stopped broker_id=1')
   expect(existsSync(join(last, '.kafka_cleanshutdown'))).toBe(true)
-  expect(await countRecords(await start(1), 'after')).toBe(200)
+  const shrunk = await start(1)
+  expect(await countRecords(shrunk, 'after')).toBe(200)
+  await stop(shrunk)
+
+  // A rebuild from the first broker's partitions alone would turn those of the others into strays.
+  writeFileSync(join(data, '__cluster_metadata-0', '00000000000000000000.log'), Buffer.alloc(4096, 7))
+  expect((await ottla(['storage', 'accept-loss', '--dry-run', '-c', file])).err).toContain('other brokers hold')
 })
 
 it('keeps three replicas on three machines, and survives the loss of one', { timeout: TIMEOUT_MS }, async () => {
@@ -145,7 +158,7 @@ it('keeps three replicas on three machines, and survives the loss of one', { tim
   await produce(a, 'orders', 200)
   const [orders] = await clientOf(a, b).admin().topics.describe('orders')
   const replicas = orders!.partitions.map((partition) => partition.replicas)
-  expect(replicas.map((ids) => ids.map((id) => id % 10_000).sort())).toEqual(Array(12).fill([1, 2, 3]))
+  expect(replicas.map((ids) => ids.map((id) => id % 10_000).sort((x, y) => x - y))).toEqual(Array(12).fill([1, 2, 3]))
   expect(new Set(replicas.flat()).size).toBe(6)
 
   c.child.kill('SIGKILL')

@@ -1,4 +1,5 @@
 /** The part of `storage recover` and `storage accept-loss` that concerns the metadata log. */
+
 import { hostname } from 'node:os'
 import type { Uuid } from '@ottla/base'
 import type { FoundLogs, LogWorld } from '@ottla/log'
@@ -20,6 +21,7 @@ import {
   readMetadataCopy,
   rebuildMetadata,
 } from '@ottla/server'
+import { storedBrokerIds } from '../machine/directories.ts'
 import { escapeControls, pluralize } from '../output/print.ts'
 import { formatOverrides } from './config-overrides.ts'
 
@@ -62,7 +64,8 @@ export async function planMetadataRebuild(node: RecoveredNode, options: RebuildO
   const { config, world, logs, metadataDirectoryId: directoryId } = node
   const copy = await readMetadataCopy(world.disk, config.logDirs)
   const intact = await readIntactMetadata(world.disk, config.metadataLogDir, copy)
-  const rebuilt = await rebuildMetadata(config, world, intact, logs, options)
+  const hasOtherBrokers = (await storedBrokerIds(world.disk, config)).size > 0
+  const rebuilt = await rebuildMetadata(config, world, intact, logs, { ...options, hasOtherBrokers })
   const endpoints = controllerEndpoints(config, hostname())
   const voters = votersRecordOf([{ id: config.nodeId, directoryId, endpoints, kraftVersions: KRAFT_VERSIONS }])
   const quorum = rebuilt.quorum ?? (config.quorumVoters.length > 0 ? null : { kraftVersion: 1, voters })

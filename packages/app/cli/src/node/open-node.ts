@@ -15,6 +15,7 @@ import {
   withJaasFile,
 } from '@ottla/server'
 import { readText } from '../input/text-file.ts'
+import { withBrokerOption } from '../machine/select-broker.ts'
 import { canonicalHostnameOf } from './canonical-hostname.ts'
 import { createUnservedRequestLogger } from './not-served.ts'
 import { startPauseMonitor } from './pause-monitor.ts'
@@ -34,7 +35,9 @@ export async function openNode(options: OpenNodeOptions): Promise<RunningNode> {
   try {
     return await open({ ...options, config: await withJaasFile(options.config, process.env, readText) })
   } catch (error) {
-    if (error instanceof Error) error.message = withConfigPath(error.message, options.configPath)
+    if (!(error instanceof Error)) throw error
+    if (options.supervision?.status === null) error.message = withBrokerOption(error.message, options.config.nodeId)
+    error.message = withConfigPath(error.message, options.configPath)
     throw error
   }
 }

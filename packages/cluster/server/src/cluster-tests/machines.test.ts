@@ -27,7 +27,7 @@ async function startOn(machines: string, properties: Record<string, string> = {}
     [...cluster.node(1).metadataImage.topics.topic(topic)!.partitions.values()].map(({ replicas }) => replicas)
   const lettersOf = (replicas: readonly number[], letters = machines) =>
     replicas
-      .map((id) => letters[id - 1])
+      .map((id) => letters[id - 1]!)
       .sort()
       .join('')
   const create = async (topic: Omit<NewTopic, 'name'>) => {

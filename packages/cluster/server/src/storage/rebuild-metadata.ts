@@ -69,6 +69,8 @@ export interface RebuildOptions {
   readonly partitionCounts: ReadonlyMap<string, number>
   /** SCRAM credentials to add. */
   readonly users: readonly MetadataRecord[]
+  /** True if the cluster is known to have other brokers, even if their records are lost. */
+  readonly hasOtherBrokers?: boolean
 }
 
 export interface RebuiltMetadata extends ReplacementSnapshot {
@@ -93,7 +95,7 @@ export async function rebuildMetadata(
   { disk, random }: LogWorld,
   { entries, end, quorum }: IntactMetadata,
   logs: readonly FoundLogs[],
-  { partitionCounts, users }: RebuildOptions,
+  { partitionCounts, users, hasOtherBrokers }: RebuildOptions,
 ): Promise<RebuiltMetadata> {
   const { nodeId } = config
   if (quorum?.voters.voters.some(({ voterId }) => voterId !== nodeId) === true) {
@@ -114,7 +116,7 @@ export async function rebuildMetadata(
     if (partitionCounts.size > 0) throw new StorageError('no metadata record is lost, so --partitions does not apply')
     return { end, quorum, records: builder.image.toRecords(), topics: [] }
   }
-  if (!config.isBroker || builder.image.toRecords().some((entry) => namesOtherBroker(entry, nodeId))) {
+  if (hasOtherBrokers || !isOnlyBroker(config, builder)) {
     throw new StorageError(
       'metadata records are lost, and other brokers hold partitions whose topics and leaders this node cannot determine. Recover the metadata from a broker with `ottla storage recover-quorum --from`: see "A lost majority" in the runbook',
     )
@@ -154,6 +156,10 @@ export async function rebuildMetadata(
   // The broker registers again, and is then elected for every partition.
   const records = builder.image.toRecords().filter(({ type }) => type !== 'RegisterBrokerRecord')
   return { end: { offset: end.offset + SAFETY_MARGIN, epoch: end.epoch + SAFETY_MARGIN }, quorum, records, topics }
+}
+
+function isOnlyBroker({ isBroker, nodeId }: BrokerConfig, { image }: ImageBuilder): boolean {
+  return isBroker && !image.toRecords().some((entry) => namesOtherBroker(entry, nodeId))
 }
 
 /**
