@@ -36,6 +36,12 @@ export interface Platform {
   /** The `ottla` command. */
   readonly command: readonly string[]
   readonly env: Readonly<Record<string, string>>
+  /** Starts another `ottla dev`. */
+  startCluster(): Promise<Cluster>
+}
+
+export interface Cluster extends AsyncDisposable {
+  readonly banner: Banner
 }
 
 /** A running `ottla dev` and one input. */
@@ -100,10 +106,10 @@ export class Stage {
   }
 
   /** Runs `write` on a new topic, and throws unless the topic then holds every order once. */
-  async checkWrite(write: (topic: string) => Promise<Timing>): Promise<Timing> {
+  async checkWrite(write: (topic: string) => Promise<Timing>, { createsTopic = false } = {}): Promise<Timing> {
     const { topics } = this.platform.kafka.admin()
     const name = `written-${crypto.randomUUID()}`
-    await topics.create({ name, partitions: PARTITIONS })
+    if (!createsTopic) await topics.create({ name, partitions: PARTITIONS })
     const timing = await write(name)
     await this.checkOutput(await this.kcatConsume(name))
     await topics.delete(name)

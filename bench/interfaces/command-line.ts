@@ -2,7 +2,13 @@
 import type { Case, Stage, Timing } from './case.ts'
 import type { Input } from './orders.ts'
 
-const kcatProduce = (stage: Stage): Promise<Timing> => stage.checkWrite((topic) => stage.kcatProduce(topic))
+export function kcatProduce(stage: Stage): Promise<Timing> {
+  return stage.checkWrite((topic) => stage.kcatProduce(topic))
+}
+
+export async function kcatConsume(stage: Stage): Promise<Timing> {
+  return await stage.checkOutput(await stage.kcatConsume(stage.topic))
+}
 
 /** kcat reads neither format nor field, so it sends the finished lines, without keys. */
 function load(name: string, format: keyof Input['files']): Case {
@@ -18,7 +24,9 @@ function load(name: string, format: keyof Input['files']): Case {
   }
 }
 
-const field = (name: string) => (line: string) => (JSON.parse(line) as Record<string, string>)[name]!
+export function field(name: string): (line: string) => string {
+  return (line) => (JSON.parse(line) as Record<string, string>)[name]!
+}
 
 export const COMMAND_LINE_CASES: readonly Case[] = [
   {
@@ -36,7 +44,7 @@ export const COMMAND_LINE_CASES: readonly Case[] = [
     peer: 'kcat',
     goal: 1,
     ottla: async (stage) => await stage.checkOutput(await stage.ottla(['consume', '-e', stage.topic])),
-    theirs: async (stage) => await stage.checkOutput(await stage.kcatConsume(stage.topic)),
+    theirs: kcatConsume,
   },
   {
     name: 'consume `--json`',

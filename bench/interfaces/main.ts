@@ -9,12 +9,13 @@ import { install } from '../../interop/harness/install.ts'
 import { startChild, stopChild, until } from '../../interop/harness/process.ts'
 import { digits, grouped, median, ratioText, table, writeSection } from '../report.ts'
 import { commandOfCheckout } from '../servers.ts'
-import { type Banner, type Case, type Platform, Stage, type Timing } from './case.ts'
+import { type Banner, type Case, type Cluster, type Platform, Stage, type Timing } from './case.ts'
 import { COMMAND_LINE_CASES } from './command-line.ts'
 import { generateInput } from './orders.ts'
+import { SERVICE_CASES } from './services.ts'
 import { SQL_CASES } from './sql.ts'
 
-const CASES: readonly Case[] = [...COMMAND_LINE_CASES, ...SQL_CASES]
+const CASES: readonly Case[] = [...COMMAND_LINE_CASES, ...SQL_CASES, ...SERVICE_CASES]
 const SERVICES = ['kafka', 'http', 'registry', 'gateway', 'connect', 'sql']
 
 const { values: options } = parseArgs({
@@ -89,14 +90,32 @@ const dir = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const command = [process.execPath, await commandOfCheckout(resolve(options.checkout ?? rootDir))]
 // The installed command caches its compiled code too.
 const cache = { NODE_COMPILE_CACHE: join(dir, 'code') }
-const ports = SERVICES.flatMap((service) => [`--${service}-port`, '0'])
-const dev = startChild(command[0]!, [command[1]!, 'dev', '--json', ...ports], cache, dir)
+
+async function startCluster(): Promise<Cluster> {
+  const data = mkdtempSync(join(dir, 'data-'))
+  const ports = SERVICES.flatMap((service) => [`--${service}-port`, '0'])
+  const dev = startChild(command[0]!, [command[1]!, 'dev', '--json', '--data', data, ...ports], cache, dir)
+  const line = await until(
+    'ottla dev',
+    60_000,
+    () => /^\{.*\}$/m.exec(dev.output())?.[0],
+    () => dev.output(),
+  )
+  return {
+    banner: JSON.parse(line) as Banner,
+    async [Symbol.asyncDispose]() {
+      await stopChild(dev)
+      rmSync(data, { recursive: true })
+    },
+  }
+}
+
 try {
-  const line = await until('ottla dev', 60_000, () => /^\{.*\}$/m.exec(dev.output())?.[0], dev.output)
-  const banner = JSON.parse(line) as Banner
+  await using cluster = await startCluster()
+  const { banner } = cluster
   await using kafka = new Kafka({ brokers: [banner.kafka], logger: 'error' })
   const addresses = { OTTLA_BROKERS: banner.kafka, OTTLA_REGISTRY: banner.registry, OTTLA_SQL: banner.sql }
-  const text = report(await measureAll({ dir, banner, kafka, command, env: { ...cache, ...addresses } }))
+  const text = report(await measureAll({ dir, banner, kafka, command, env: { ...cache, ...addresses }, startCluster }))
   console.log(text)
   if ([options.only, options.sizes, options.checkout].every((option) => option === undefined)) {
     writeSection(join(rootDir, 'bench', 'results.md'), '## Interfaces', [
@@ -107,6 +126,5 @@ try {
     ])
   }
 } finally {
-  await stopChild(dev)
   rmSync(dir, { recursive: true, force: true })
 }
