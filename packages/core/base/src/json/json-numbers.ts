@@ -8,9 +8,10 @@ interface JsonWithSource {
 }
 
 const json = JSON as unknown as JsonWithSource
-/** A double holds 15 digits. */
-const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
-/** The same, only where a JSON number can begin. Ids and digests in strings rarely match. */
+/** A double holds 15 digits. V8 searches several times faster without counted repetitions and alternatives. */
+const MANY_DIGITS = new RegExp(`\\d${'[\\d.]'.repeat(15)}`)
+const LARGE_EXPONENT = /[eE](?<=\d.)[+-]?\d\d\d/
+/** Both, only where a JSON number can begin. Ids and digests in strings rarely match. */
 const LONG_NUMBER_TOKEN = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})/
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 const WHOLE_NUMBER = /^-?\d+$/
@@ -111,7 +112,7 @@ export type ExactNumbers<T, Wide = bigint | Decimal> = T extends number | bigint
 
 /** A cheap precheck. If true, `parseJson` may take its slow path of a few microseconds per value. */
 export function mayLoseDigits(text: string): boolean {
-  return MAY_LOSE_DIGITS.test(text)
+  return MANY_DIGITS.test(text) || LARGE_EXPONENT.test(text)
 }
 
 function toExactNumber(value: number, source: string): number | bigint | Decimal {
