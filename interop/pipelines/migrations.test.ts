@@ -232,7 +232,7 @@ describe.each([
     await source.execute('ALTER TABLE strict DROP v')
     await expect
       .poll(async () => String(await platform.failures()), POLL)
-      .toMatch(/strict: .*no field for column v.* make it nullable/)
+      .toMatch(/strict: .*["']v["'].* make it nullable/)
     await copy.execute(`ALTER TABLE strict ${isPostgres ? 'ALTER v DROP NOT NULL' : 'MODIFY v text'}`)
     await platform.cli('connect', 'restart', 'strict')
     await expect.poll(() => copy.query('SELECT id, v FROM strict'), POLL).toEqual([['1', null]])

@@ -106,17 +106,18 @@ export async function openSink(
     }),
     checkCopy: async (topic) => {
       if (plan.tableOf === undefined) return
-      try {
-        await checkTable(foldName(database, plan, plan.tableOf(topic)), topic, false)
-      } catch (error) {
-        if (error instanceof ConfigError || error instanceof UnusableTargetError) throw error
-        // Maintenance on the database must not fail a task that has nothing to write.
-        await database.close().catch(() => {})
-        throw new RetriableError((error as Error).message, { cause: error })
-      }
+      const table = foldName(database, plan, plan.tableOf(topic))
+      await checkTable(table, topic, false).catch((error: unknown) => retryIdleCheck(database, error))
     },
     close: () => database.close(),
   }
+}
+
+/** Maintenance on the database must not fail a task that has nothing to write. */
+async function retryIdleCheck(database: Database, error: unknown): Promise<never> {
+  if (error instanceof ConfigError || error instanceof UnusableTargetError) throw error
+  await database.close().catch(() => {})
+  throw new RetriableError((error as Error).message, { cause: error })
 }
 
 /** Fails at startup on a wrong password, rather than at the first record. */

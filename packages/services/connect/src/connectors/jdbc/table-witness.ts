@@ -121,7 +121,9 @@ export class TableWitness {
     const owners = new Map(ownColumns.map(([copy, names]) => [copy, names.filter((name) => writable.has(name))]))
     const own = new Set(owners.get(this.#copyName))
     for (const { nonKeyCells } of rows) {
-      for (const { column, schema } of nonKeyCells ?? []) if (schema !== null) own.add(column)
+      for (const { column, schema } of nonKeyCells ?? []) {
+        if (schema !== null) own.add(column)
+      }
     }
     return owners.set(this.#copyName, [...own])
   }

@@ -9,6 +9,8 @@ import { type DatabaseZone, sqlTime, timeOfDay } from './times.ts'
 import { compareKinds } from './type-kinds.ts'
 
 const JSON_SCHEMA = { type: 'string', name: SqlType.json } as const
+/** PostgreSQL's, MySQL's and SQLite's codes for a required column without a value. */
+const NULL_VIOLATIONS: ReadonlySet<unknown> = new Set(['23502', 'ER_NO_DEFAULT_FOR_FIELD', 'ER_BAD_NULL_ERROR', 1299])
 const REMEDY = "Change the column's type or drop the table, and run `ottla connect resync` to copy all rows again"
 
 export interface TableRules {
@@ -114,18 +116,13 @@ export class Tables {
     })
   }
 
-  /** Each database names the required column that it has no value for. */
   #explainUnfilled(row: SinkRow, refusal: Error): Error {
-    if (this.#rules.isCopy !== true || row.nonKeyCells === null) return refusal
+    const { code, errcode } = refusal as { code?: unknown; errcode?: unknown }
+    if (this.#rules.isCopy !== true || row.nonKeyCells === null || !NULL_VIOLATIONS.has(errcode ?? code)) return refusal
     const filled = new Set([...row.keys, ...row.nonKeyCells].map(({ column }) => column))
-    const isNamed = (name: string): boolean =>
-      [`"${name}"`, `'${name}'`, `.${name}`].some((text) => refusal.message.includes(text))
-    const column = this.columnsOf(row.table).find(
-      ({ name, isRequired }) => isRequired && !filled.has(name) && isNamed(name),
-    )
-    if (column === undefined) return refusal
+    if (!this.columnsOf(row.table).some(({ name, isRequired }) => isRequired && !filled.has(name))) return refusal
     return new Error(
-      `${refusal.message}. The record has no field for column ${column.name}. If the source has dropped it, drop it from table ${row.table} too, or make it nullable, and restart the sink`,
+      `${refusal.message}. If the source has dropped that column, drop it from table ${row.table} too, or make it nullable, and restart the sink`,
       { cause: refusal },
     )
   }
