@@ -10,9 +10,9 @@ const NAMES = ['a', 'bb', 'é', '__proto__', '']
 const SCALARS = [
   '0', '-0', '-0.0', '7', '12.50', '0.1', '-1.005', '999999999999999', '1234567.1234567', '9007199254740993',
   '0.10000000000000000001', '1e3', '1E-2', '1e400', '1e999999', '9'.repeat(2000), 'true', 'false', 'null', '""', '"x"',
-  '"é😀"', '"a\\"b\\\\"', '"\\u00e9\\ud800\\n"', '"\uFEFF"',
+  '"é😀€\uD7FF\u{10FFFF}"', '"a\\"b\\\\"', '"\\u00e9\\ud800\\n"', '"\uFEFF"',
 ]
-const DAMAGE = Buffer.from('"\\{}[],:.-+e0 \n\0\x1f\x80\xc3\xffut', 'latin1')
+const DAMAGE = Buffer.from('"\\{}[],:.-+e0 \n\0\x1f\x80\x90\xa0\xc0\xc3\xe0\xed\xf0\xf4\xffut', 'latin1')
 
 function parsedFields(bytes: Buffer): object | null {
   const decoded = decodeSchemaless(bytes)

@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer'
 import { parseJson, setField } from '@ottla/base'
 import type { Value } from '../language/syntax.ts'
 import type { JsonObject } from '../plan/row.ts'
@@ -24,7 +23,13 @@ const BRACE = 0x7b
 /** The distance from an opening bracket or brace to its closing one. */
 const TO_CLOSER = 2
 const LITERALS = ['true', 'false', 'null'].map((word) => Buffer.from(word))
-const SIMPLE_ESCAPES = Buffer.from('"\\/bfnrt')
+const SIMPLE_ESCAPES: ReadonlySet<number> = new Set(Buffer.from('"\\/bfnrt'))
+/** By byte: 1 if it stands for itself in a string. */
+const IS_PLAIN = Uint8Array.from({ length: 256 }, (_, byte) =>
+  Number(byte >= 0x20 && byte < 0x80 && byte !== QUOTE && byte !== BACKSLASH),
+)
+/** By the length of a UTF-8 sequence. */
+const MIN_CODE_POINTS = [0, 0, 0x80, 0x800, 0x10000]
 const INVALID = -1
 
 /**
@@ -36,8 +41,6 @@ export class JsonFields {
   readonly #nameBytes: readonly Buffer[]
   /** Of the last string that was skipped. */
   #hasEscape = false
-  /** The union of the bits of all strings so far. */
-  #bits = 0
 
   constructor(names: readonly string[]) {
     this.#names = names
@@ -49,7 +52,6 @@ export class JsonFields {
   read(bytes: Buffer): JsonObject | null {
     if (bytes.length > MAX_BYTES) return null
     const fields: Record<string, Value> = {}
-    this.#bits = 0
     let at = skipSpace(bytes, 0)
     if (bytes[at] !== BRACE) return null
     do {
@@ -63,8 +65,7 @@ export class JsonFields {
       if (index >= 0) setField(fields, this.#names[index]!, this.#valueOf(bytes, start, end))
       at = skipSpace(bytes, end)
     } while (bytes[at] === COMMA)
-    if (bytes[at] !== BRACE + TO_CLOSER || skipSpace(bytes, at + 1) !== bytes.length) return null
-    return this.#bits < 0x80 || isUtf8(bytes) ? fields : null
+    return bytes[at] === BRACE + TO_CLOSER && skipSpace(bytes, at + 1) === bytes.length ? fields : null
   }
 
   #indexOf(bytes: Buffer, start: number, end: number): number {
@@ -114,27 +115,40 @@ export class JsonFields {
   #skipString(bytes: Buffer, start: number): number {
     if (bytes[start] !== QUOTE) return INVALID
     this.#hasEscape = false
-    let bits = 0
-    for (let at = start + 1, { length } = bytes; at < length; at++) {
+    for (let at = start + 1, { length } = bytes; at < length;) {
       const byte = bytes[at]!
-      bits |= byte
-      if (byte > QUOTE && byte !== BACKSLASH) continue
-      if (byte === QUOTE) {
-        this.#bits |= bits
-        return at + 1
+      if (IS_PLAIN[byte] === 1) {
+        at++
+        continue
       }
-      if (byte < 0x20 || (byte === BACKSLASH && !isEscape(bytes, ++at))) return INVALID
+      if (byte === QUOTE) return at + 1
       if (byte === BACKSLASH) this.#hasEscape = true
+      at = byte === BACKSLASH ? skipEscape(bytes, at) : skipUtf8Sequence(bytes, at)
+      if (at === INVALID) break
     }
     return INVALID
   }
 }
 
-function isEscape(bytes: Buffer, at: number): boolean {
-  const byte = bytes[at]
-  if (byte === QUOTE) return true
-  if (byte === 0x75) return /^[\da-f]{4}$/i.test(bytes.toString('latin1', at + 1, at + 5))
-  return byte !== undefined && SIMPLE_ESCAPES.includes(byte)
+function skipEscape(bytes: Buffer, start: number): number {
+  const letter = bytes[start + 1] ?? 0
+  if (SIMPLE_ESCAPES.has(letter)) return start + 2
+  return /^u[\da-fA-F]{4}$/.test(bytes.toString('latin1', start + 1, start + 6)) ? start + 6 : INVALID
+}
+
+/** Refuses control characters, overlong forms and surrogates. */
+function skipUtf8Sequence(bytes: Buffer, start: number): number {
+  const first = bytes[start]!
+  // The number of leading ones.
+  const length = Math.clz32(~first << 24)
+  if (length < 2 || length > 4) return INVALID
+  let code = first & (0x7f >> length)
+  for (let at = start + 1; at < start + length; at++) {
+    const byte = bytes[at] ?? 0
+    if (byte >> 6 !== 0b10) return INVALID
+    code = (code << 6) | (byte & 0x3f)
+  }
+  return code < MIN_CODE_POINTS[length]! || code > 0x10ffff || code >> 11 === 0xd800 >> 11 ? INVALID : start + length
 }
 
 function isDigit(byte: number | undefined): boolean {

@@ -50,30 +50,14 @@ export function planAggregation(
   keys: readonly KeyPart[],
   context: Context,
 ): PlanOutput {
-  const { having, orderBy, emit } = clauses
+  const { having, emit } = clauses
   const window = windowOf(clauses, relation)
   const grouping = new Grouping(keys, context, 'table' in relation ? 'table' : window === null ? 'stream' : 'windows')
-  const { resolver } = grouping
-  const { row, ...columns } = planProjection(clauses.items, context, { resolver, keys, expand: rejectStar })
-  const passesHaving =
-    having === null ? () => true : nullOnError(context, compileCondition(having, resolver), having.text)
-  const order = orderBy.map(({ expression }) =>
-    nullOnError(context, compileExpression(expression, resolver), expression.text),
-  )
   const steps = stepsPerWindow(window)
-  const stored = (state: unknown, window?: Window): Result => {
-    const { values, states } = state as GroupState
-    const group: Group = { values, states, window }
-    const tombstone = tombstoneFor(values, window)
-    const project = (): Result => ({
-      ...tombstone,
-      row: row(group, values),
-      order: order.map((evaluate) => evaluate(group)),
-    })
-    return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
-  }
-  // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them.
-  const alwaysEmits = having === null || /window/i.test(having.text)
+  const { columns, passesHaving, stored } = planGroupResults(clauses, keys, grouping, context, steps)
+  // A `having` clause that uses window bounds cannot be evaluated on the state alone, which lacks them. A batch
+  // must tell a hidden group from no rows at all.
+  const alwaysEmits = having === null || context.isBatch === true || /window/i.test(having.text)
   const change =
     (operation: 'add' | 'remove') =>
     (key: string, contribution: Contribution, old: GroupState): GroupState => {
@@ -120,6 +104,33 @@ export function planAggregation(
     .toStream()
     .flatMap(({ key, window }, state) => resultsOf(key, state, window), { name: 'select' })
   return { ...columns, results, stored, partitioner }
+}
+
+function planGroupResults(
+  { items, having, orderBy }: OutputClauses,
+  keys: readonly KeyPart[],
+  { resolver }: Grouping,
+  context: Context,
+  steps: number,
+) {
+  const { row, ...columns } = planProjection(items, context, { resolver, keys, expand: rejectStar })
+  const passesHaving =
+    having === null ? () => true : nullOnError(context, compileCondition(having, resolver), having.text)
+  const order = orderBy.map(({ expression }) =>
+    nullOnError(context, compileExpression(expression, resolver), expression.text),
+  )
+  const stored = (state: unknown, window?: Window): Result => {
+    const { values, states } = state as GroupState
+    const group: Group = { values, states, window }
+    const tombstone = tombstoneFor(values, window)
+    const project = (): Result => ({
+      ...tombstone,
+      row: row(group, values),
+      order: order.map((evaluate) => evaluate(group)),
+    })
+    return withRowBudget(context, () => (passesHaving(group) === true ? project() : tombstone), tombstone, steps)
+  }
+  return { columns, passesHaving, stored }
 }
 
 function windowOf({ window }: OutputClauses, relation: Relation): WindowClause | null {

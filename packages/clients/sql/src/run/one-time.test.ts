@@ -37,6 +37,9 @@ it.each([
   ['sum(home->floor) from people', '[[3]]'],
   ['count(*) from people where power::number > 100', '[[299]]'],
   ['count(*) from declared where cast(power as number) > 100', '[[299]]'],
+  ['count(*) from people having count(*) < 1', '[]'],
+  ['count(*) from table people having count(*) < 1', '[]'],
+  ['count(distinct power), count(distinct age) from people', '[[400,1]]'],
 ])('covers all records: select %s', async (select, expected) => {
   expect(JSON.stringify(await query(select))).toBe(expected)
 })

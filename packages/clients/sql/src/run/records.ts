@@ -1,7 +1,6 @@
 import { type Awaitable, after, type RegistryConnection, readFailureCause } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { originOf, quotesRecord } from '@ottla/client/dead-letter-headers'
-import { NO_HEADERS } from '@ottla/client/internal'
 import { CAPTURE_TIME_HEADER } from '@ottla/platform'
 import {
   type DecodeResult,
@@ -87,6 +86,8 @@ export class RecordReader {
   readonly #types = new Map<unknown, SqlType>()
   /** Holds only for the current synchronous run of records, during which no news of a tag can arrive. */
   readonly #unmaskedTopics: Record<KeyOrValue, string | null> = { key: null, value: null }
+  /** Records without headers share one object. */
+  #emptyHeaders: RecordHeaders | undefined
 
   /** Most queries do not use the keys, which then need no registry. Without `select`, only values are read. */
   constructor(decoder: RecordDecoder, select: Select | null, options: ReaderOptions) {
@@ -124,7 +125,8 @@ export class RecordReader {
 
   /** True if the bytes are known to have neither a schema nor a mask. */
   #isPlain(topic: string, bytes: Buffer, headers: RecordHeaders, part: KeyOrValue): boolean {
-    const hasHeaders = !isEmpty(headers)
+    const hasHeaders = headers !== this.#emptyHeaders && Object.keys(headers).length > 0
+    if (!hasHeaders) this.#emptyHeaders = headers
     if (detectSchema(bytes, hasHeaders ? headers[headerName(part)] : undefined) !== null) return false
     if (!hasHeaders && this.#unmaskedTopics[part] === topic) return true
     const mask = this.#options.masks?.of({ topics: topicsOf({ topic, headers }), part, schema: null })
@@ -342,10 +344,6 @@ function topicsOf({ topic, headers }: Pick<PayloadContext, 'topic' | 'headers'>)
   for (const key in headers) lastValues.push({ key, value: [headers[key]].flat().at(-1) ?? null })
   const origin = lastValues.length === 0 ? null : originOf(lastValues)
   return origin === null ? [topic] : [topic, origin]
-}
-
-function isEmpty(headers: RecordHeaders): boolean {
-  return headers === NO_HEADERS || Object.keys(headers).length === 0
 }
 
 function usesSchemas(format: Format | undefined): boolean {
