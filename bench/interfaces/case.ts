@@ -106,10 +106,13 @@ export class Stage {
   }
 
   /** Runs `write` on a new topic, and throws unless the topic then holds every order once. */
-  async checkWrite(write: (topic: string) => Promise<Timing>, { createsTopic = false } = {}): Promise<Timing> {
+  async checkWrite(
+    write: (topic: string) => Promise<Timing>,
+    { createsTopic }: { readonly createsTopic?: true } = {},
+  ): Promise<Timing> {
     const { topics } = this.platform.kafka.admin()
     const name = `written-${crypto.randomUUID()}`
-    if (!createsTopic) await topics.create({ name, partitions: PARTITIONS })
+    if (createsTopic !== true) await topics.create({ name, partitions: PARTITIONS })
     const timing = await write(name)
     await this.checkOutput(await this.kcatConsume(name))
     await topics.delete(name)

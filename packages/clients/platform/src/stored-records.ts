@@ -103,7 +103,7 @@ function fitsFewerPartitions(key: Buffer, partition: number, partitionCount: num
 }
 
 export function checkedWrite(record: ProducerRecord, keyEncoding: Encoding, valueEncoding: Encoding): CheckedWrite {
-  const { key = null, value = null, headers, partition } = record
+  const { key = null, value, headers, partition } = record
   return { key, value, headers, partition, keyEncoding, valueEncoding }
 }
 
@@ -152,7 +152,10 @@ function findKeyConflict(stored: StoredRecords, write: CheckedWrite): WriteConfl
       return { kind: 'key', problem: `${difference}, so ${result}` }
     }
   }
-  if (write.partition !== undefined) return null
+  return write.partition === undefined ? findPartitionConflict(stored, isTombstone) : null
+}
+
+function findPartitionConflict(stored: StoredRecords, isTombstone: boolean): WriteConflict | null {
   if (!isTombstone && stored.hasOtherPartitioner) {
     const problem = "the stored keys do not follow Java's partitioner, so this record might not replace an earlier one"
     return { kind: 'partition', problem }

@@ -11,6 +11,12 @@ describe('decodeText', () => {
     expect(decodeText(Buffer.from('\ufeffa\n\ufeffb'), 'a.txt')).toBe('a\n\ufeffb')
   })
 
+  it('counts the lines before an invalid one, even if they contain U+FFFD', () => {
+    const bytes = Buffer.concat([Buffer.from('a\n\uFFFD\nb\n'), Buffer.from('Müller\nc\n', 'latin1')])
+    expect(() => decodeText(bytes, 'a.csv')).toThrow('line 4: the text is not valid')
+    expect(() => decodeText(Buffer.from('a\nb\nc\0\nd\n'), 'a.csv')).toThrow('line 3: the text contains a NUL')
+  })
+
   it('names the line of invalid text, and the option to pass', () => {
     expect(() => decodeText(WINDOWS_1252, 'a.csv', { encodingOption: '--encoding' })).toThrow(
       /^a\.csv, line 2: the text is not valid UTF-8\..* --encoding windows-1252/,
