@@ -100,8 +100,8 @@ export class Stage {
   }
 
   /** Throws unless the output has one line for each order. `valueOf` finds the order's JSON in a line. */
-  async checkOutput(timing: Timing, valueOf: (line: string) => string = (line) => line): Promise<Timing> {
-    strictEqual(digestOf((await linesOf(this.output)).map(valueOf)), this.input.digest)
+  checkOutput(timing: Timing, valueOf: (line: string) => string = (line) => line): Timing {
+    strictEqual(digestOf(linesOf(this.output).map(valueOf)), this.input.digest)
     return timing
   }
 
@@ -114,7 +114,7 @@ export class Stage {
     const name = `written-${crypto.randomUUID()}`
     if (createsTopic !== true) await topics.create({ name, partitions: PARTITIONS })
     const timing = await write(name)
-    await this.checkOutput(await this.kcatConsume(name))
+    this.checkOutput(await this.kcatConsume(name))
     await topics.delete(name)
     return timing
   }

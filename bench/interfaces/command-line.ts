@@ -7,7 +7,7 @@ export function kcatProduce(stage: Stage): Promise<Timing> {
 }
 
 export async function kcatConsume(stage: Stage): Promise<Timing> {
-  return await stage.checkOutput(await stage.kcatConsume(stage.topic))
+  return stage.checkOutput(await stage.kcatConsume(stage.topic))
 }
 
 /** kcat reads neither format nor field, so it sends the finished lines, without keys. */
@@ -43,14 +43,14 @@ export const COMMAND_LINE_CASES: readonly Case[] = [
     name: 'consume lines',
     peer: 'kcat',
     goal: 1,
-    ottla: async (stage) => await stage.checkOutput(await stage.ottla(['consume', '-e', stage.topic])),
+    ottla: async (stage) => stage.checkOutput(await stage.ottla(['consume', '-e', stage.topic])),
     theirs: kcatConsume,
   },
   {
     name: 'consume `--json`',
     peer: 'kcat',
     goal: 1,
-    ottla: async (stage) => await stage.checkOutput(await stage.ottla(['consume', '-eJ', stage.topic]), field('value')),
-    theirs: async (stage) => await stage.checkOutput(await stage.kcatConsume(stage.topic, '-J'), field('payload')),
+    ottla: async (stage) => stage.checkOutput(await stage.ottla(['consume', '-eJ', stage.topic]), field('value')),
+    theirs: async (stage) => stage.checkOutput(await stage.kcatConsume(stage.topic, '-J'), field('payload')),
   },
 ]

@@ -1,8 +1,8 @@
 /** The input of the interface benchmark. It differs in every run, so that nothing can be tuned to it. */
-import { hash, randomInt } from 'node:crypto'
-import { createReadStream, writeFileSync } from 'node:fs'
+import { randomInt } from 'node:crypto'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createInterface } from 'node:readline'
+import { crc32 } from 'node:zlib'
 
 export interface Order {
   readonly id: number
@@ -54,9 +54,9 @@ export function generateInput(dir: string, count: number): Input {
 
 /** Identifies a collection of texts, whatever their order, because partitions are read in any order. */
 export function digestOf(texts: readonly string[]): string {
-  return `${texts.length} ${hash('sha256', texts.toSorted().join('\n'))}`
+  return `${texts.length} ${texts.reduce((sum, text) => sum + crc32(text), 0)}`
 }
 
-export async function linesOf(path: string): Promise<string[]> {
-  return await Array.fromAsync(createInterface({ input: createReadStream(path) }))
+export function linesOf(path: string): string[] {
+  return readFileSync(path, 'utf8').split('\n').slice(0, -1)
 }

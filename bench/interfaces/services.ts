@@ -49,7 +49,7 @@ async function request(url: string, method = 'GET', body?: string): Promise<Resp
 
 /** Times the calls that send the input's lines, a few at a time. */
 async function sendLines({ input }: Stage, send: (lines: readonly string[]) => Promise<unknown>): Promise<Timing> {
-  const calls = Iterator.from(chunksOf(await linesOf(input.files.jsonl), RECORDS_PER_CALL))
+  const calls = Iterator.from(chunksOf(linesOf(input.files.jsonl), RECORDS_PER_CALL))
   const sender = async (): Promise<void> => {
     for (const lines of calls) await send(lines)
   }
@@ -121,8 +121,8 @@ export const SERVICE_CASES: readonly Case[] = [
         },
       }),
     )
-    writeFileSync(stage.output, lines.join('\n'))
-    return await stage.checkOutput(timing)
+    writeFileSync(stage.output, `${lines.join('\n')}\n`)
+    return stage.checkOutput(timing)
   }),
   writing('gateway: produce 1,000 records per request', (stage, topic) =>
     sendLines(stage, async (lines) => {
@@ -133,7 +133,7 @@ export const SERVICE_CASES: readonly Case[] = [
   reading('console: export', async (stage) => {
     const url = `${stage.platform.banner.http}/api/topics/${stage.topic}/export`
     const timing = await timed(async () => pipeline((await request(url)).body!, createWriteStream(stage.output)))
-    return await stage.checkOutput(timing, field('value'))
+    return stage.checkOutput(timing, field('value'))
   }),
   writing('connector: `FileStreamSource`', (stage, topic) =>
     withConnector(stage, { 'connector.class': 'FileStreamSource', file: stage.input.files.jsonl, topic }, () =>
@@ -145,7 +145,7 @@ export const SERVICE_CASES: readonly Case[] = [
     writeFileSync(file, '')
     const untilWritten = () => untilTrue(() => statSync(file).size >= statSync(input.files.jsonl).size)
     const config = { 'connector.class': 'FileStreamSink', file, topics }
-    return await stage.checkOutput(await withConnector(stage, config, untilWritten))
+    return stage.checkOutput(await withConnector(stage, config, untilWritten))
   }),
   reading('backup: create', (stage) =>
     withBackup(stage, async (url, created) => {
@@ -178,7 +178,7 @@ export const SERVICE_CASES: readonly Case[] = [
         await untilFilled(stage, kafka, topic)
       })
       await stage.kcatConsume(topic, ...broker)
-      return await stage.checkOutput(timing)
+      return stage.checkOutput(timing)
     },
     theirs: kcatCopy,
   },

@@ -10,8 +10,8 @@ type Row = readonly (string | number)[]
 const DUCKDB = join(cacheDir, 'duckdb', 'duckdb_cli', 'duckdb')
 
 function query(name: string, sql: string, expected: (orders: readonly Order[]) => readonly Row[]): Case {
-  const check = async ({ input, output }: Stage, timing: Timing): Promise<Timing> => {
-    const rows = (await linesOf(output)).map((line) => Object.values(JSON.parse(line) as object).join())
+  const check = ({ input, output }: Stage, timing: Timing): Timing => {
+    const rows = linesOf(output).map((line) => Object.values(JSON.parse(line) as object).join())
     strictEqual(digestOf(rows), digestOf(expected(input.orders).map((row) => row.join())))
     return timing
   }
@@ -19,10 +19,10 @@ function query(name: string, sql: string, expected: (orders: readonly Order[]) =
     name: `SQL: ${name}`,
     peer: 'DuckDB',
     goal: 4,
-    ottla: async (stage) => await check(stage, await stage.ottla(['sql', sql.replace('ORDERS', stage.topic)])),
+    ottla: async (stage) => check(stage, await stage.ottla(['sql', sql.replace('ORDERS', stage.topic)])),
     async theirs(stage) {
       const statement = sql.replace('ORDERS', `'${stage.input.files.jsonl}'`)
-      return await check(stage, await stage.time([DUCKDB, '-jsonlines', '-c', statement]))
+      return check(stage, await stage.time([DUCKDB, '-jsonlines', '-c', statement]))
     },
   }
 }
