@@ -11,6 +11,7 @@ import { textOptionsOf } from '../input/text-file.ts'
 import { pluralize } from '../output/print.ts'
 import { Progress } from '../output/progress.ts'
 import type { CsvOptions } from './csv-rows.ts'
+import { ndjsonRows } from './json-lines.ts'
 import { inputError, lineRows, type Row, type Rows } from './row.ts'
 
 export const INPUT_FORMATS = ['lines', 'csv', 'tsv', 'json', 'ndjson', 'parquet', 'avro'] as const
@@ -73,8 +74,8 @@ async function parseFile(file: string, format: InputFormat, options: InputOption
   }
   const text = decodeInput(chunks, file === '-' ? 'standard input' : file, options)
   if (format === 'lines') return lineRows(text, { skipsBlank: options.keepsBlankLines !== true })
-  if (format === 'json') return (await import('./json-rows.ts')).jsonArrayRows(text, options.array)
-  if (format === 'ndjson') return (await import('./json-rows.ts')).ndjsonRows(text)
+  if (format === 'json') return (await import('./json-array.ts')).jsonArrayRows(text, options.array)
+  if (format === 'ndjson') return ndjsonRows(text)
   const delimiter = options.delimiter ?? (format === 'tsv' ? '\t' : ',')
   return (await import('./csv-rows.ts')).csvRows(text, delimiter, options)
 }
