@@ -101,6 +101,10 @@ test('reports the readers of a SQL result as stopped while no query writes it', 
     create stream others as select * from other;
     create stream large as select * from orders where total > 10;`)
   await expectProblems(['query', null], ['sink', null])
+  await sql('pause all;')
+  await expectProblems(['query', 'it is paused'], ['sink', null])
+  await sql('resume all;')
+  await expectProblems(['query', null], ['sink', null])
 
   await sql('terminate all;')
   await expectProblems(['sink', 'no query writes topic LARGE any more'])

@@ -20,6 +20,14 @@ const createdQuery = v.object({
   }),
 })
 
+/** An entry that starts, pauses or resumes queries. */
+const stateChange = v.object({
+  command: v.union([
+    v.object({ query: v.object({ id: v.string(), applicationId: v.string(), isPaused: v.optional(v.boolean()) }) }),
+    v.object({ type: v.picklist(['pause', 'resume']), ids: v.array(v.string()) }),
+  ]),
+})
+
 type LoggedQuery = v.InferOutput<typeof createdQuery>['command']['query']
 
 export interface PipelinePart {
@@ -52,17 +60,20 @@ export async function describePipeline(
   const tables = descriptors.flatMap(([topic, { connector }]) => (connector === source ? topic : []))
   const outputs = tables.length > 0 ? tables : topics
   const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
-  const logged = await findEndedQueries(kafka, applications)
+  const commands = await readSqlCommands(kafka)
+  const logged = commands && findEndedQueries(commands, applications)
+  const paused = findPausedQueries(commands ?? [])
   const ended = logged ?? []
   const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
   for (const { id, manifest, inexact } of readers) {
     const isRunning = (await memberHosts(kafka, id)).length > 0
+    const stopReason = paused.has(id) ? 'it is paused' : isRunning ? null : 'it is not running'
     parts.push({
       name: id,
       type: isSqlGroup(id) ? 'query' : 'application',
       inputs: manifest.inputs.map(({ topic }) => topic).filter((topic) => reached.has(topic)),
       outputs: manifest.outputs,
-      problem: inexact === null ? (isRunning ? null : 'it is not running') : describeInexact(id, inexact),
+      problem: inexact === null ? stopReason : describeInexact(id, inexact),
       delayMs: await timeLagOf(kafka, id),
     })
   }
@@ -149,15 +160,32 @@ async function follow(
   return { reached, readers }
 }
 
+/** In their order. Resolves to null if the user may not read them. */
+async function readSqlCommands(kafka: Kafka): Promise<unknown[] | null> {
+  const store = new TopicStore(kafka, { topic: SQL_COMMANDS_TOPIC, prefix: 'command ', parse: (json: unknown) => json })
+  const commands = await unlessUnreadable(store.read())
+  return commands && [...commands.values()]
+}
+
+/** By application id. A paused query stays in its group. */
+function findPausedQueries(commands: readonly unknown[]): Set<string> {
+  const queries = new Map<string, { applicationId: string; isPaused?: boolean | undefined }>()
+  for (const { command } of commands.filter((entry) => v.is(stateChange, entry))) {
+    if ('query' in command) {
+      queries.set(command.query.id, command.query)
+      continue
+    }
+    for (const query of command.ids.flatMap((id) => queries.get(id) ?? [])) query.isPaused = command.type === 'pause'
+  }
+  return new Set([...queries.values()].flatMap(({ applicationId, isPaused }) => (isPaused ? applicationId : [])))
+}
+
 /**
  * The last query of each result that nothing writes now. Ending a query deletes its manifest, so only the command topic
- * still links the result to its sources. Resolves to null if the user may not read it.
+ * still links the result to its sources.
  */
-async function findEndedQueries(kafka: Kafka, { declared, undeclared }: Applications): Promise<LoggedQuery[] | null> {
-  const parse = (json: unknown) => v.parse(createdQuery, json).command.query
-  const store = new TopicStore(kafka, { topic: SQL_COMMANDS_TOPIC, prefix: 'command ', parse })
-  const queries = (await unlessUnreadable(store.read()))?.values()
-  if (queries === undefined) return null
+function findEndedQueries(commands: readonly unknown[], { declared, undeclared }: Applications): LoggedQuery[] {
+  const queries = commands.filter((entry) => v.is(createdQuery, entry)).map(({ command }) => command.query)
   const lastByResult = new Map(Array.from(queries, (query) => [query.sink.topic, query]))
   return [...lastByResult.values()].filter(
     ({ applicationId, sink }) =>
