@@ -133,11 +133,12 @@ it('stops a query that may have missed deletes while it was paused, until it is 
     return hasOldRecords
   }
   await expect.poll(hasTombstone, { ...SOON, interval: 500 }).toBe(false)
+  // The topic's configs no longer tell what has happened.
+  await output('topic', 'config', 'payments', 'delete.retention.ms=60d')
   await output('sql', 'resume all')
   await expect
     .poll(() => output('sql', 'show queries'), { timeout: 10_000 })
     .toMatch(/ERROR[^]*further behind than delete.retention.ms of topic payments[^]*streams rebuild/)
-  await output('topic', 'config', 'payments', 'delete.retention.ms=60000')
   await output('streams', 'rebuild', id, '--clear-outputs', '--yes')
   await expectRows('sums', ['2,25'])
 }, 90_000)

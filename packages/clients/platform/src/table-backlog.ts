@@ -7,6 +7,10 @@ export type BacklogCheckpoint = {
   readonly topicId: string
   readonly atMs: number
   readonly endOffsets: readonly number[]
+  /** If a replay began at this time instead: where the topic ended. It needs none of the earlier tombstones. */
+  readonly replayEndOffsets?: readonly number[]
+  /** The topic's `delete.retention.ms` at this time, unless it was not compacted. */
+  readonly retentionMs?: number
 }
 
 interface TableBacklogOptions {
@@ -16,6 +20,8 @@ interface TableBacklogOptions {
   readonly clock: Clock
   /** Set it if the reader notices by itself that retention has deleted records. */
   readonly ignoresUncompacted?: boolean
+  /** Set it if the reader keeps its state and offsets when a restore or a failover changes the topic's id. */
+  readonly followsRestores?: boolean
   readonly signal: () => AbortSignal | undefined
   readonly load: () => BacklogCheckpoint | null
   readonly store: (checkpoint: BacklogCheckpoint) => Promise<void>
@@ -40,8 +46,9 @@ export class TableBacklog {
   }
 
   /** A replay sees a row only if its tombstone still has the whole retention time left. */
-  restart(topicId: string): Promise<void> {
-    return this.#options.store({ topicId, atMs: this.#options.clock.now(), endOffsets: [] })
+  async restart(topicId: string): Promise<void> {
+    const current = await this.#current(topicId)
+    await this.#options.store({ ...current, endOffsets: [], replayEndOffsets: current.endOffsets })
   }
 
   get isDue(): boolean {
@@ -51,16 +58,11 @@ export class TableBacklog {
   async update(topicId: string): Promise<void> {
     const { clock, load, store } = this.#options
     const isFirst = this.#next === null
-    const current = async (): Promise<BacklogCheckpoint> => ({
-      topicId,
-      atMs: clock.now(),
-      endOffsets: byPartition(await this.#ranges()).map(({ to }) => to),
-    })
-    this.#next ??= await current()
+    this.#next ??= await this.#current(topicId)
     if (await this.#hasReached(this.#next)) {
       // Another member of the group may have stored a later one.
       if (this.#next.atMs >= (load()?.atMs ?? 0)) await store(this.#next)
-      if (!isFirst) this.#next = await current()
+      if (!isFirst) this.#next = await this.#current(topicId)
     }
     this.#nextUpdateAtMs = clock.monotonic() + CHECKPOINT_INTERVAL_MS
   }
@@ -78,12 +80,22 @@ export class TableBacklog {
 
   /** The group's offsets are no evidence, because other tasks may already have moved them past the gap. */
   async mayMissDeletes(topicId: string, minAgeMs = 0): Promise<boolean> {
-    const last = this.#options.load()
-    const nowMs = this.#options.clock.now()
-    if (last?.topicId !== topicId || nowMs - last.atMs < minAgeMs) return false
-    const horizonMs = nowMs - (await this.#deleteRetentionMs())
+    const { load, clock, followsRestores } = this.#options
+    const last = load()
+    const nowMs = clock.now()
+    if (last === null || nowMs - last.atMs < minAgeMs) return false
+    if (last.topicId !== topicId && followsRestores !== true) return false
+    const ranges = await this.#ranges()
+    const purgeOffsets = await this.#kafka.admin().offsets.listPurgeOffsets(ranges)
+    const neededFrom = (partition: number): number =>
+      Math.max(last.endOffsets[partition] ?? 0, last.replayEndOffsets?.[partition] ?? 0)
+    if (ranges.some(({ partition }, index) => (purgeOffsets[index] ?? 0) > neededFrom(partition))) return true
+    // Neither Apache Kafka nor a restored topic tells what was removed before the retention was raised.
+    const isPurgeKnown = last.topicId === topicId && !purgeOffsets.includes(null)
+    const earlierMs = isPurgeKnown ? Infinity : (last.retentionMs ?? Infinity)
+    const horizonMs = nowMs - Math.min(earlierMs, await this.#deleteRetentionMs())
     if (last.atMs >= horizonMs) return false
-    for (const range of await this.#ranges()) {
+    for (const range of ranges) {
       // All records after a recent one are recent too. Before it, any missing offset may have been a tombstone.
       let next = last.endOffsets[range.partition] ?? 0
       const isLast = ({ offset, timestamp }: ConsumerRecord): boolean => offset !== next++ || timestamp >= horizonMs
@@ -91,6 +103,13 @@ export class TableBacklog {
       if (found === null ? next < range.to : found.offset >= next) return true
     }
     return false
+  }
+
+  async #current(topicId: string): Promise<BacklogCheckpoint> {
+    const atMs = this.#options.clock.now()
+    const [ranges, retentionMs] = await Promise.all([this.#ranges(), this.#deleteRetentionMs()])
+    const endOffsets = byPartition(ranges).map(({ to }) => to)
+    return { topicId, atMs, endOffsets, ...(Number.isFinite(retentionMs) && { retentionMs }) }
   }
 
   /** Transaction markers can follow the last record, so the offsets alone do not tell. */

@@ -10,6 +10,8 @@ import { readInt64, writeInt64 } from './records/batch.ts'
 export const INTACT_REPLICA_TAG = 20_319
 /** In a Fetch response to a voter. With the next field, it lets a candidate recognize a restored voter. */
 export const FULLY_REPLICATED_OFFSET_TAG = 20_340
+/** In a partition of a ListOffsets response, if the request has it too: no tombstone was removed from here on. */
+export const PURGE_OFFSET_TAG = 20_344
 /** In a Vote response that grants the vote. */
 export const LOG_END_OFFSET_TAG = 20_341
 /** In a directory of a DescribeLogDirs response: the size of its `-stray` directories, unless it has none. */

@@ -1,5 +1,12 @@
 import { option } from '@ottla/base'
-import { ErrorCode, ListOffsetsRequestType } from '@ottla/protocol'
+import {
+  decodeOffsetTag,
+  ErrorCode,
+  encodeOffsetTag,
+  ListOffsetsRequestType,
+  PURGE_OFFSET_TAG,
+  type UnknownTag,
+} from '@ottla/protocol'
 import { checkOptions } from '../check-options.ts'
 import { callLeaders, type TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -27,6 +34,7 @@ const POSITIONS = {
   'local-start': { timestamp: -4n, since: 8 },
   'last-tiered': { timestamp: -5n, since: 9 },
 } as const
+const TAGS_SINCE = 6
 
 export interface PartitionOffset extends TopicPartition {
   readonly offset: number
@@ -135,10 +143,20 @@ export class Offsets {
     return outcomes.settle()
   }
 
+  /** @internal For each partition, the offset from which it has all its tombstones, or null if that is unknown. */
+  async listPurgeOffsets(partitions: readonly TopicPartition[]): Promise<(number | null)[]> {
+    const found = await this.#listOffsets(partitions, 'start', {}, [encodeOffsetTag(PURGE_OFFSET_TAG, 0)])
+    return found.map((result) => {
+      if (result instanceof KafkaError) throw result
+      return decodeOffsetTag(result.unknownTags, PURGE_OFFSET_TAG)
+    })
+  }
+
   async #listOffsets(
     partitions: readonly TopicPartition[],
     position: OffsetPosition,
     { isolation, ...call }: ListOffsetsOptions,
+    tags: UnknownTag[] | null = null,
   ): Promise<(FoundOffset | KafkaError)[]> {
     const { timestamp, since } =
       typeof position === 'string' ? POSITIONS[position] : { timestamp: BigInt(Number(position)), since: 0 }
@@ -154,7 +172,7 @@ export class Offsets {
               partitionIndex: partition,
               currentLeaderEpoch: -1,
               timestamp,
-              unknownTags: null,
+              unknownTags: version < TAGS_SINCE ? null : tags,
             })),
             unknownTags: null,
           })),
@@ -176,6 +194,7 @@ interface FoundOffset {
   readonly offset: number
   readonly timestamp: bigint
   readonly leaderEpoch: number
+  readonly unknownTags: readonly UnknownTag[] | null
 }
 
 function hasNoOffset(result: FoundOffset | KafkaError): boolean {

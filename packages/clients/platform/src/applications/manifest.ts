@@ -191,7 +191,16 @@ const EntriesSchema = v.object({
   staleRows: v.nullish(v.object({ ends: topicOffsets, after: v.array(topicName), isDue: v.boolean() }), null),
   truncatedOutputs: v.nullish(topicOffsets, {}),
   checkpoints: v.nullish(
-    v.record(topicName, v.object({ topicId: v.string(), atMs: v.number(), endOffsets: v.array(count) })),
+    v.record(
+      topicName,
+      v.object({
+        topicId: v.string(),
+        atMs: v.number(),
+        endOffsets: v.array(count),
+        replayEndOffsets: v.exactOptional(v.array(count)),
+        retentionMs: v.exactOptional(v.number()),
+      }),
+    ),
     {},
   ),
   query: v.exactOptional(v.unknown()),

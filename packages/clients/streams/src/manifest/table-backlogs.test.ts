@@ -1,11 +1,13 @@
 import { Kafka } from '@ottla/client'
-import { ManifestStore } from '@ottla/platform/manifest'
+import { type Manifest, ManifestStore } from '@ottla/platform/manifest'
 import { startKafka } from '@ottla/testing'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { TableBacklogs } from './table-backlogs.ts'
 
 const ID = 'sql-SUMS-0000abcd'
 const TWO_HOURS_MS = 7_200_000
+const STORES = { stores: [], keyedStores: [], orderedStores: [] }
+const INPUT = { topic: 'rows', topicId: 'id', roles: ['table'], partitions: 1, startOffsets: [0], ...STORES } as const
 
 test.for([
   { when: 'records have gone', policy: 'compact,delete', startOffset: 2, isInexact: true },
@@ -18,9 +20,7 @@ test.for([
   const configs = { 'cleanup.policy': policy, 'delete.retention.ms': '1000' }
   await topics.create({ name: 'rows', partitions: 1, configs })
   const store = new ManifestStore(kafka, ID)
-  const stores = { stores: [], keyedStores: [], orderedStores: [] }
-  const input = { topic: 'rows', topicId: 'id', roles: ['table'], partitions: 1, startOffsets: [0], ...stores } as const
-  const backlogs = new TableBacklogs(kafka, ID, store, [input])
+  const backlogs = new TableBacklogs(kafka, ID, store, [INPUT])
   expect(await backlogs.checkStart(await store.read())).toBe(true)
 
   for (const value of ['old', null, 'new']) await kafka.producer().send('rows', { key: 'k', value })
@@ -34,4 +34,29 @@ test.for([
   const { inexact, checkpoints } = await store.read()
   expect(inexact !== null).toBe(isInexact)
   expect(checkpoints['rows']?.endOffsets).toEqual(isInexact ? undefined : [3])
+})
+
+test.for([
+  { when: 'restored', topicId: 'restored', retentionMs: '1000', isExact: false },
+  { when: 'restored with a longer retention', topicId: 'restored', retentionMs: '86400000', isExact: false },
+  { when: 'given a longer retention in time', topicId: 'id', retentionMs: '86400000', isExact: true },
+])('checks a stopped query whose topic has a gap, and was $when', async ({ topicId, retentionMs, isExact }) => {
+  await using server = await startKafka({ config: { 'log.message.timestamp.after.max.ms': `${2 * TWO_HOURS_MS}` } })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const { topics, configs } = kafka.admin()
+  await topics.create({ name: 'rows', configs: { 'cleanup.policy': 'compact,delete', 'delete.retention.ms': '1000' } })
+  const store = new ManifestStore(kafka, ID)
+  const start = async (id: string): Promise<boolean> => {
+    const backlogs = new TableBacklogs(kafka, ID, store, [{ ...INPUT, topicId: id }])
+    return await backlogs.checkStart({ ...(await store.read()), manifest: { isReset: false } as Manifest })
+  }
+  expect(await start('id')).toBe(true)
+
+  for (const value of ['old', 'newer', 'new']) await kafka.producer().send('rows', { key: 'k', value })
+  await topics.deleteRecords([{ topic: 'rows', partition: 0, offset: 2 }])
+  await configs.change({ type: 'topic', name: 'rows' }, { set: { 'delete.retention.ms': retentionMs } })
+  const { clock } = kafka.engine.world
+  const now = vi.spyOn(clock, 'now').mockReturnValue(clock.now() + TWO_HOURS_MS)
+  onTestFinished(() => now.mockRestore())
+  expect(await start(topicId)).toBe(isExact)
 })

@@ -29,6 +29,7 @@ export class TableBacklogs {
         topic: input.topic,
         clock: kafka.engine.world.clock,
         ignoresUncompacted: true,
+        followsRestores: true,
         signal: () => this.#signal,
         load: () => this.#checkpoints[input.topic] ?? null,
         store: (checkpoint) => {
@@ -43,17 +44,13 @@ export class TableBacklogs {
   async checkStart({ manifest, checkpoints }: ManifestEntries): Promise<boolean> {
     this.#checkpoints = manifest?.isReset === false ? checkpoints : {}
     for (const { topic, topicId, backlog } of this.#tables) {
-      if (this.#checkpoints[topic]?.topicId !== topicId) {
-        await backlog.restart(topicId)
-        continue
-      }
       // No instance joins without this check, so the group has not skipped anything on its way there.
       await backlog.advanceToCommitted()
       if (await backlog.mayMissDeletes(topicId)) {
         await this.#markInexact(topic)
         return false
       }
-      await backlog.update(topicId)
+      await (this.#checkpoints[topic]?.topicId === topicId ? backlog.update(topicId) : backlog.restart(topicId))
     }
     return true
   }

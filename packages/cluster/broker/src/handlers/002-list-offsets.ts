@@ -26,7 +26,9 @@ import {
   createListOffsetsResponse,
   createListOffsetsResponseListOffsetsPartitionResponse,
   createListOffsetsResponseListOffsetsTopicResponse,
+  decodeOffsetTag,
   ErrorCode,
+  encodeOffsetTag,
   type ListOffsetsRequest,
   type ListOffsetsRequestListOffsetsPartition,
   ListOffsetsRequestType,
@@ -34,6 +36,7 @@ import {
   type ListOffsetsResponseListOffsetsPartitionResponse,
   type ListOffsetsResponseListOffsetsTopicResponse,
   ListOffsetsResponseType,
+  PURGE_OFFSET_TAG,
 } from '@ottla/protocol'
 import { type AnyHandler, type Call, type HandlerResult, handler, withOpenLogs } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
@@ -153,6 +156,9 @@ function lookUpOffset(
   const error = checkRole(partition, currentLeaderEpoch, request)
   if (error !== ErrorCode.NONE) return refuse(error)
   const log = partition.log!
+  if (decodeOffsetTag(requested.unknownTags, PURGE_OFFSET_TAG) !== null) {
+    partitionResponse.unknownTags = [encodeOffsetTag(PURGE_OFFSET_TAG, log.purgeOffset)]
+  }
   const start = offsetForSentinel(log, timestamp)
   if (start !== undefined) {
     if (start >= 0) setResult(partitionResponse, -1, start, log.epochForOffset(start), apiVersion)
