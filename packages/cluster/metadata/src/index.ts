@@ -52,6 +52,7 @@ export {
   awaitsCatchUp,
   awaitsLogComparison,
   changedPartition,
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,

@@ -184,6 +184,7 @@ export class DataLossMonitor {
     const entries = losses.of(name)
     if (log.damage !== null || entries.some(needsSalvage)) this.#checkDamage(replica, log)
     if (entries.length === 0 || log.state === 'corrupt') return
+    if (registration.leader === LEADER_NONE && entries.some(({ mayReturn }) => mayReturn)) return
     const verdict = judgeSuspectedLoss(registration, id, metadata.image.features.isElrEnabled)
     if (verdict === 'restored') losses.remove(name, isSuspected)
     if (verdict !== 'lost' || entries.some(({ status }) => status === 'accepted')) return

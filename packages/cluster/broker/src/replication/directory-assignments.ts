@@ -6,6 +6,7 @@ import { type Timer, type Uuid } from '@ottla/base'
 import type { LogDir, PartitionLog } from '@ottla/log'
 import {
   awaitsLogComparison,
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_LOST,
   directoryOf,
@@ -35,6 +36,7 @@ import { ReplicaRepairs } from './replica-repairs.ts'
 /** 3.7-IV2: partition records contain directories. */
 const MIN_METADATA_VERSION = 17
 const LOG_END_INTERVAL_MS = 2000
+const OFFLINE_DIRECTORIES = { lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE, awaited: DIRECTORY_AWAITED }
 
 type Dependencies = Reporter &
   Pick<
@@ -163,7 +165,7 @@ export class DirectoryAssignments implements MetadataPublisher {
     let health = healthOf(this.#describeReplica(replica, log))
     this.#repairs.onHealth(replica, health, () => this.changed({ topic, partition: index }))
     if (health === 'online' && this.#broker.slowDisks.isDemoted(replica)) health = 'lost'
-    const target = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[health]
+    const target = health === 'online' ? this.#idOf(dir) : OFFLINE_DIRECTORIES[health]
     // The leader may have re-added the replica to the ISR before it saw the report in the metadata.
     const isBackInIsr = health === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
     const isLostAgain = isIncompleteButElectable && this.#missingAtStartup.has(replica.name)

@@ -1,6 +1,6 @@
 /** Declares the condition of each local replica. The controller, the health check and the metrics only repeat it. */
 import type { MetricSample } from '@ottla/base'
-import { DIRECTORY_INCOMPLETE, DIRECTORY_UNVERIFIED, directoryOf } from '@ottla/metadata'
+import { DIRECTORY_AWAITED, DIRECTORY_INCOMPLETE, DIRECTORY_UNVERIFIED, directoryOf } from '@ottla/metadata'
 import { REPLICA_CONDITIONS, type ReplicaCondition } from '@ottla/protocol'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
@@ -20,7 +20,7 @@ export function conditionOf({ id, replicas, slowDisks }: Dependencies, replica: 
   if (log.damage !== null) return 'damaged'
   if (log.state === 'full') return 'full'
   const directory = directoryOf(registration, id)
-  if (directory === DIRECTORY_INCOMPLETE || replica.isOutdated) return 'rebuilding'
+  if (directory === DIRECTORY_INCOMPLETE || directory === DIRECTORY_AWAITED || replica.isOutdated) return 'rebuilding'
   if (directory === DIRECTORY_UNVERIFIED) return 'unverified'
   if (slowDisks.speedOf(dir.path).isSlow) return 'slow'
   return registration.isr.includes(id) ? 'healthy' : 'lagging'

@@ -6,6 +6,7 @@
  * | report | meaning | it ends when |
  * | --- | --- | --- |
  * | `incomplete` | the replica has lost records or is outdated, and is copied again | the leader has added it to the ISR |
+ * | `awaited` | the partition has no leader, and the replica's directory was removed | it returns, or there is a leader |
  * | `lost` | the replica is damaged, or its disk is full | it is copied again, or the disk has space |
  * | `online` | the real directory | |
  */
@@ -20,7 +21,7 @@ import {
   type PartitionRegistration,
 } from '@ottla/metadata'
 
-export type ReplicaHealth = 'online' | 'lost' | 'incomplete'
+export type ReplicaHealth = 'online' | 'lost' | 'incomplete' | 'awaited'
 
 export interface LocalReplica {
   readonly brokerId: number
@@ -45,6 +46,7 @@ export interface LocalReplica {
 
 export function healthOf(replica: LocalReplica): ReplicaHealth {
   const { brokerId, registration, logState } = replica
+  if (isAwaited(replica)) return 'awaited'
   // Nothing could replace the only replica.
   if (registration.replicas.length === 1) return 'online'
   if (logState === 'outdated' || isIncomplete(replica)) return 'incomplete'
@@ -59,6 +61,12 @@ export function healthOf(replica: LocalReplica): ReplicaHealth {
   return peers >= needed ? 'lost' : 'online'
 }
 
+/** An incomplete replica has already given up its records, in favor of a leader's. */
+function isAwaited({ brokerId, registration, isNew, awaitsDirectory }: LocalReplica): boolean {
+  const isLeaderless = registration.leader === LEADER_NONE
+  return awaitsDirectory && isNew && isLeaderless && directoryOf(registration, brokerId) !== DIRECTORY_INCOMPLETE
+}
+
 function isIncomplete(replica: LocalReplica): boolean {
   const { brokerId, registration, directories, logState, isNew, wasMissing } = replica
   const { leader, isr, elr, lastKnownElr, replicas } = registration
@@ -71,9 +79,7 @@ function isIncomplete(replica: LocalReplica): boolean {
   }
   if (leader !== LEADER_NONE) return !isr.includes(brokerId)
   if (hasRejoinedIsr(replica)) return false
-  if (isNew && replica.awaitsDirectory) return true
-  // If all replicas have lost their records, there is nothing to wait for. If their directories have returned instead,
-  // the last leader has the most.
+  // If all replicas have lost their records, there is nothing to wait for.
   const areAllIncomplete = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
   return !(areAllIncomplete && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
 }

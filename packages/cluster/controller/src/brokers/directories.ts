@@ -5,6 +5,7 @@
 import type { Uuid } from '@ottla/base'
 import {
   awaitsLogComparison,
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_UNVERIFIED,
   directoryOf,
@@ -88,6 +89,8 @@ export class DirectoryControl {
         ({ brokerId, brokerEpoch }) =>
           this.#state.isActive(brokerId) && this.#state.brokers.get(brokerId)!.epoch === brokerEpoch,
       )
+      // Its empty log stands in for the real one, which counts as absent.
+      .filter(({ directory }) => directory !== DIRECTORY_AWAITED)
     const result = compareLogs(partition, reports, isForced)
     if (result === null) return null
     const { leader, isClean } = result
@@ -121,7 +124,9 @@ export class DirectoryControl {
 
   #stateOf(assignment: Assignment): ReplicaCondition | 'online' {
     if (this.#isOnline(assignment)) return 'online'
-    return assignment.directory === DIRECTORY_INCOMPLETE ? 'rebuilding' : (assignment.condition ?? 'offline')
+    return [DIRECTORY_INCOMPLETE, DIRECTORY_AWAITED].includes(assignment.directory)
+      ? 'rebuilding'
+      : (assignment.condition ?? 'offline')
   }
 
   #changeDirectory(assignment: Assignment, topic: TopicState, id: number): MetadataRecord | null {

@@ -5,6 +5,7 @@
 import type { Uuid } from '@ottla/base'
 import {
   changedPartition,
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_UNVERIFIED,
   directoryOf,
@@ -127,7 +128,8 @@ export class ElectionControl {
       this.#directories.electByComparison(topic, id, true) ??
       this.#electOffline(topic, id, DIRECTORY_UNVERIFIED) ??
       this.#partitions.change(topic, id, { election: 'unclean' }) ??
-      this.#electOffline(topic, id, DIRECTORY_INCOMPLETE)
+      this.#electOffline(topic, id, DIRECTORY_INCOMPLETE) ??
+      this.#electOffline(topic, id, DIRECTORY_AWAITED)
     )
   }
 

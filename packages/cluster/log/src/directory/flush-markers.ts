@@ -3,7 +3,7 @@
  * or the marker names the page cache that must survive. With a valid marker and no suspect log, a crashed broker
  * remains an eligible leader (KIP-966).
  */
-import { DiskError, drained, Mutex } from '@ottla/base'
+import { DiskError, drained, Mutex, type Uuid } from '@ottla/base'
 import { durabilityOf } from '../log-core.ts'
 import type { LogConfig } from '../types.ts'
 import type { LogDir } from './log-dir.ts'
@@ -12,13 +12,20 @@ import { isNoSpace } from './no-space.ts'
 export class FlushMarkers {
   readonly #dirs: readonly LogDir[]
   readonly #onFailure: (dir: LogDir, error: Error) => void
+  readonly #registeredDirs: readonly Uuid[]
   #epoch = -1
   /** Stays set until the process ends, because unflushed records may remain. */
   #reliesOnPageCache = false
   readonly #mutex = new Mutex()
 
-  constructor(dirs: readonly LogDir[], onFailure: (dir: LogDir, error: Error) => void) {
+  /** `registeredDirs` are those of the broker's last registration. */
+  constructor(
+    dirs: readonly LogDir[],
+    onFailure: (dir: LogDir, error: Error) => void,
+    registeredDirs: readonly Uuid[] = [],
+  ) {
     this.#dirs = dirs
+    this.#registeredDirs = registeredDirs
     this.#onFailure = onFailure
   }
 
@@ -43,7 +50,14 @@ export class FlushMarkers {
 
   /** Like `intactEpoch`, but it vouches only for the partitions that are not suspect. */
   get flushedEpoch(): number {
-    const epochs = new Set(this.#dirs.map((dir) => (dir.online ? dir.flushedEpoch : -1)))
+    const ids = this.#dirs.map(({ directoryId }) => directoryId)
+    const hasAllDirs = this.#registeredDirs.length > 0 && this.#registeredDirs.every((id) => ids.includes(id))
+    // A directory that has returned intact took no part in that epoch. One that replaces another must answer for it.
+    const hasReturned = ({ online, directoryId, flushedEpoch }: LogDir): boolean =>
+      hasAllDirs && online && flushedEpoch >= 0 && !this.#registeredDirs.includes(directoryId!)
+    const epochs = new Set(
+      this.#dirs.filter((dir) => !hasReturned(dir)).map((dir) => (dir.online ? dir.flushedEpoch : -1)),
+    )
     return epochs.size === 1 ? [...epochs][0]! : -1
   }
 

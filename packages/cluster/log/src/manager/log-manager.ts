@@ -55,7 +55,7 @@ export class LogManager {
     const onFailure = (dir: LogDir, error: Error): void => this.#dirFailed(dir, error)
     const logs = new CurrentLogs(world.metrics)
     const checkpoints = new OffsetCheckpoints(logs, onFailure)
-    const flushMarkers = new FlushMarkers(dirs, onFailure)
+    const flushMarkers = new FlushMarkers(dirs, onFailure, options.registeredDirs)
     const losses = new DataLosses(world, dirs, logs, onFailure)
     const resources = new DirResources({ options, logs, checkpoints, onFailure })
     const moveMarkers = new MoveMarkers(world, dirs, onFailure)

@@ -85,6 +85,12 @@ export const DIRECTORY_INCOMPLETE: Uuid = 'ottla-incomplete-copyA'
  */
 export const DIRECTORY_UNVERIFIED: Uuid = 'ottla-unverified-copyA'
 
+/**
+ * Only in Ottla: the replica's directory was removed from `log.dirs`, and may return with records that no other replica
+ * has. Unlike an incomplete replica, it is waited for. For Apache Kafka this is the id of a directory that is offline.
+ */
+export const DIRECTORY_AWAITED: Uuid = 'ottla-awaited-logdir-A'
+
 /** The log directory assigned to a broker's replica. */
 export function directoryOf({ replicas, directories }: PartitionRegistration, brokerId: number): Uuid {
   return directories[replicas.indexOf(brokerId)] ?? DIRECTORY_MIGRATING
@@ -109,7 +115,7 @@ export function isReassigning({ addingReplicas, removingReplicas }: PartitionReg
 export function awaitsLogComparison(partition: PartitionRegistration): boolean {
   const { leader, isr, elr, lastKnownElr, directories } = partition
   if (leader !== LEADER_NONE) return false
-  if (directories.includes(DIRECTORY_UNVERIFIED)) return true
+  if (directories.includes(DIRECTORY_UNVERIFIED) || directories.includes(DIRECTORY_AWAITED)) return true
   if (isr.length > 0 || elr.length > 0) return false
   // After a quorum recovery, not even the last leader is known.
   return lastKnownElr.length === 0 || lastKnownElr.some((id) => isReportedOffline(partition, id))

@@ -4,6 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { type Roles, SimCluster } from './cluster.test-support.ts'
 
 const ALL_LOST = { ranges: [{ from: 0, to: null }] }
+const AWAITED = { problem: 'no leader', details: expect.stringContaining('put it back into log.dirs') as string }
 
 /** Broker 1 has run without /second, which holds `orders-1` with the record "before". */
 async function withoutDirectory(replicas: number[], end: 'stop' | 'kill' = 'stop') {
@@ -30,6 +31,7 @@ async function withoutDirectory(replicas: number[], end: 'stop' | 'kill' = 'stop
     cluster,
     write,
     restartWith,
+    electUnclean: () => clock.drive(admin().replicas.electLeaders('unclean', [{ topic: 'orders', partition: 1 }])),
     recreate: () => clock.drive(admin().topics.delete('orders')).then(create),
     losses: async () => reportedLosses(await clock.drive(admin().cluster.logDirectories())),
     health() {
@@ -57,7 +59,7 @@ it.for(['stop', 'kill'] as const)('deletes the outdated copy of a replicated par
 
 it.for(['stop', 'kill'] as const)('returns to the records of a sole replica after a %s', async (end) => {
   const t = await withoutDirectory([1], end)
-  expect(await t.losses()).toMatchObject([ALL_LOST])
+  expect(await t.health()).toMatchObject([AWAITED])
   await t.restartWith('/kafka,/second')
   expect(await t.health()).toEqual([])
   expect(await t.write('after')).toMatchObject({ offset: 1 })
@@ -67,6 +69,7 @@ it.for(['stop', 'kill'] as const)('returns to the records of a sole replica afte
 
 it.for(['stop', 'kill'] as const)('keeps both histories of a sole replica after a %s', async (end) => {
   const t = await withoutDirectory([1], end)
+  await t.electUnclean()
   await t.write('after')
   await t.restartWith('/kafka,/second')
   expect(await t.losses()).toMatchObject([
@@ -75,18 +78,18 @@ it.for(['stop', 'kill'] as const)('keeps both histories of a sole replica after 
   expect(await t.stored()).toEqual([['after'], ['before']])
 })
 
-describe('a partition whose directory was removed from all three brokers', () => {
+describe('a partition whose directory was removed from all three brokers', { tags: 'long' }, () => {
   const IDS = [1, 2, 3]
 
   /** Broker 1 stops first, and lacks the record "last". Broker 3 stops last. */
-  async function withoutDirectories(end: 'stop' | 'kill', configs: Record<string, string> = {}) {
+  async function withoutDirectories(end: 'stop' | 'kill', configs: Record<string, string> = {}, affected = IDS) {
     const roles = new Map<number, Roles>([[9, 'controller'], ...IDS.map((id) => [id, 'broker'] as const)])
     const cluster = await SimCluster.format(1, roles, { 'offsets.topic.num.partitions': '1' })
     const { clock } = cluster
     const admin = () => cluster.client().admin()
     const write = (value: string) => clock.drive(cluster.client().producer().send('orders', { partition: 1, value }))
-    const startWith = async (logDirs: string, ids: readonly number[]): Promise<void> => {
-      for (const id of ids) cluster.properties.set(id, { ...cluster.properties.get(id), 'log.dirs': logDirs })
+    const startWith = async (logDirs: string, changed: readonly number[], ids = changed): Promise<void> => {
+      for (const id of changed) cluster.properties.set(id, { ...cluster.properties.get(id), 'log.dirs': logDirs })
       await clock.drive(Promise.all(ids.map((id) => cluster.start(id))))
       await clock.runFor(60_000)
     }
@@ -98,8 +101,12 @@ describe('a partition whose directory was removed from all three brokers', () =>
     await write('last')
     await clock.runFor(2000)
     for (const id of [2, 3]) await cluster[end](id)
-    await startWith('/kafka', IDS)
+    await startWith('/kafka', affected, IDS)
     return {
+      async restartAll(): Promise<void> {
+        for (const id of IDS) await cluster[end](id)
+        await startWith('/kafka,/second', IDS)
+      },
       write,
       async restartWith(logDirs: string, id: number): Promise<void> {
         await cluster[end](id)
@@ -123,10 +130,20 @@ describe('a partition whose directory was removed from all three brokers', () =>
   ] as const)('waits for it, and has all records after a %s and its return on %j', async ([end, order]) => {
     const t = await withoutDirectories(end)
     await t.restartWith('/kafka', 3)
-    expect(await t.health()).toMatchObject([
-      { problem: 'no leader', details: expect.stringContaining('put it back into log.dirs') as string },
-    ])
+    expect(await t.health()).toMatchObject([AWAITED])
     for (const id of order) await t.restartWith('/kafka,/second', id)
+    expect(await t.health()).toEqual([])
+    expect(await t.write('after')).toMatchObject({ offset: 2 })
+  })
+
+  it.for([
+    ['stop', [1, 2, 3]],
+    ['stop', [2, 3]],
+    ['kill', [2, 3]],
+  ] as const)('elects no stale replica after a %s without it on %j, and reports no loss', async ([end, affected]) => {
+    const t = await withoutDirectories(end, { 'min.insync.replicas': '2' }, [...affected])
+    expect(await t.leader()).toBe(-1)
+    await t.restartAll()
     expect(await t.health()).toEqual([])
     expect(await t.write('after')).toMatchObject({ offset: 2 })
   })
@@ -144,7 +161,7 @@ describe('a partition whose directory was removed from all three brokers', () =>
     const t = await withoutDirectories('stop')
     await t.electUnclean()
     expect(await t.write('after')).toMatchObject({ offset: 0 })
-    expect(await t.losses()).toMatchObject([ALL_LOST])
+    expect(await t.losses()).toMatchObject([ALL_LOST, ALL_LOST])
   })
 
   it('does not wait if its topic allows unclean elections', async () => {
@@ -152,6 +169,29 @@ describe('a partition whose directory was removed from all three brokers', () =>
     expect(await t.write('after')).toMatchObject({ offset: 0 })
     expect(await t.losses()).toMatchObject([ALL_LOST])
   })
+})
+
+it('keeps the other replicas of its brokers eligible when a directory returns', async () => {
+  const roles = new Map<number, Roles>([[9, 'controller'], ...[1, 2, 3].map((id) => [id, 'broker'] as const)])
+  const cluster = await SimCluster.format(1, roles, { 'offsets.topic.num.partitions': '1' })
+  const { clock } = cluster
+  const restartWith = async (logDirs: string): Promise<void> => {
+    for (const id of [3, 1, 2]) await cluster.stop(id)
+    for (const id of [3, 2, 1]) {
+      cluster.properties.set(id, { ...cluster.properties.get(id), 'log.dirs': logDirs })
+      await clock.drive(cluster.start(id))
+      await clock.runFor(5000)
+    }
+  }
+  await cluster.startAll()
+  for (const id of [1, 2, 3]) await cluster.addLogDir(id, '/second')
+  await restartWith('/kafka')
+  const orders = { name: 'orders', assignments: [[1, 2, 3]], configs: { 'min.insync.replicas': '2' } }
+  await clock.drive(cluster.client().admin().topics.create(orders))
+  await clock.drive(cluster.client().producer().send('orders', { value: 'a' }))
+  await restartWith('/kafka,/second')
+  const kafka = cluster.client()
+  expect(await clock.drive(checkHealth(kafka.engine, kafka.admin()))).toEqual([])
 })
 
 it('does not return to the records of a deleted topic', async () => {

@@ -20,6 +20,7 @@ import {
 import {
   type BrokerConfig,
   ConfigResourceType,
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_LOST,
   DIRECTORY_UNASSIGNED,
@@ -188,7 +189,7 @@ function withoutEligibleReplicas(record: PartitionRecord): PartitionRecord {
   if (record.replicas.length === 1) return record
   // Such a replica may have been repaired since.
   const directories = record.directories.map((id) =>
-    id === DIRECTORY_INCOMPLETE || id === DIRECTORY_LOST ? DIRECTORY_UNASSIGNED : id,
+    [DIRECTORY_INCOMPLETE, DIRECTORY_LOST, DIRECTORY_AWAITED].includes(id) ? DIRECTORY_UNASSIGNED : id,
   )
   return { ...record, directories, leader: LEADER_NONE, isr: [], eligibleLeaderReplicas: null, lastKnownElr: null }
 }
