@@ -14,7 +14,13 @@ import {
   type Timer,
 } from '@ottla/base'
 import { type FormerLoss, type LossEntry, type PartitionLog, parsePartitionDir, RemoteLogError } from '@ottla/log'
-import { directoryOf, LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import {
+  DIRECTORY_AWAITED,
+  directoryOf,
+  LEADER_NONE,
+  type MetadataImage,
+  type PartitionRegistration,
+} from '@ottla/metadata'
 import { type DataLoss, describeLostOffsets } from '@ottla/protocol'
 import type { MetadataUpdate } from '../cluster/metadata-update.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
@@ -91,12 +97,14 @@ export class DataLossMonitor {
       else if (entry.salvage === undefined) losses.announce(entry)
     }
     for (const replica of replicas.all()) {
+      const directoryId = directoryOf(replica.registration, id)
       if (
         replica.log?.endOffset === 0 &&
+        // Such a loss is in the ledger already, unless the directory has returned.
+        directoryId !== DIRECTORY_AWAITED &&
         losses.of(replica.name).length === 0 &&
         hasLostDisk(replica.registration, id, directories)
       ) {
-        const directoryId = directoryOf(replica.registration, id)
         losses.consider({ kind: 'replaced-directory', partition: replica.name, directoryId, mayReturn })
       }
       this.check(replica)

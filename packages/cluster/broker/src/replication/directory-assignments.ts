@@ -230,13 +230,14 @@ export class DirectoryAssignments implements MetadataPublisher {
       registration,
       directories: metadata.image.cluster.broker(id)?.directories ?? [],
       minInsyncReplicas,
+      allowsUncleanElection,
       isElrEnabled: metadata.image.features.isElrEnabled,
       logState: replica.isOutdated ? 'outdated' : logStateOf(log),
       isNew: log.endOffset === 0,
       wasMissing: this.#missingAtStartup.size > 0 && this.#missingAtStartup.has(name),
-      awaitsDirectory:
-        !allowsUncleanElection &&
-        replicas.logs.losses.of(name).some(({ status, mayReturn }) => status === 'suspected' && mayReturn),
+      awaitsDirectory: replicas.logs.losses
+        .of(name)
+        .some(({ status, mayReturn }) => status === 'suspected' && mayReturn),
     }
   }
 

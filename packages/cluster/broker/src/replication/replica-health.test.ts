@@ -24,6 +24,7 @@ function health(partition: Partial<PartitionRegistration>, facts: Partial<LocalR
     isNew: false,
     wasMissing: false,
     awaitsDirectory: false,
+    allowsUncleanElection: false,
     ...facts,
   })
 }

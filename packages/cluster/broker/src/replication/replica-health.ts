@@ -12,6 +12,7 @@
  */
 import type { Uuid } from '@ottla/base'
 import {
+  DIRECTORY_AWAITED,
   DIRECTORY_INCOMPLETE,
   DIRECTORY_UNVERIFIED,
   directoryOf,
@@ -40,8 +41,9 @@ export interface LocalReplica {
   readonly isNew: boolean
   /** The log should have existed at startup, and did not. */
   readonly wasMissing: boolean
-  /** The directory with the replica's records may return to `log.dirs`, and the topic prefers them to availability. */
+  /** The log stands in for one in a directory that may return to `log.dirs`. */
   readonly awaitsDirectory: boolean
+  readonly allowsUncleanElection: boolean
 }
 
 export function healthOf(replica: LocalReplica): ReplicaHealth {
@@ -62,9 +64,9 @@ export function healthOf(replica: LocalReplica): ReplicaHealth {
 }
 
 /** An incomplete replica has already given up its records, in favor of a leader's. */
-function isAwaited({ brokerId, registration, isNew, awaitsDirectory }: LocalReplica): boolean {
-  const isLeaderless = registration.leader === LEADER_NONE
-  return awaitsDirectory && isNew && isLeaderless && directoryOf(registration, brokerId) !== DIRECTORY_INCOMPLETE
+function isAwaited({ brokerId, registration, isNew, awaitsDirectory, allowsUncleanElection }: LocalReplica): boolean {
+  if (!awaitsDirectory || !isNew || allowsUncleanElection) return false
+  return registration.leader === LEADER_NONE && directoryOf(registration, brokerId) !== DIRECTORY_INCOMPLETE
 }
 
 function isIncomplete(replica: LocalReplica): boolean {
@@ -74,6 +76,7 @@ function isIncomplete(replica: LocalReplica): boolean {
   if (wasMissing) return true
   if (directory !== DIRECTORY_INCOMPLETE) {
     if (!isNew || logState === 'unreadable') return false
+    if (directory === DIRECTORY_AWAITED) return replica.awaitsDirectory
     const hasNewDisk = directory !== DIRECTORY_UNVERIFIED && !isOnlineDirectory(directory, directories)
     return hasNewDisk || hasLostLastLeader(registration)
   }

@@ -171,7 +171,7 @@ describe('a partition whose directory was removed from all three brokers', { tag
   })
 })
 
-it('keeps the other replicas of its brokers eligible when a directory returns', async () => {
+it('elects empty and unaffected replicas cleanly when a directory returns', async () => {
   const roles = new Map<number, Roles>([[9, 'controller'], ...[1, 2, 3].map((id) => [id, 'broker'] as const)])
   const cluster = await SimCluster.format(1, roles, { 'offsets.topic.num.partitions': '1' })
   const { clock } = cluster
@@ -185,6 +185,9 @@ it('keeps the other replicas of its brokers eligible when a directory returns', 
   }
   await cluster.startAll()
   for (const id of [1, 2, 3]) await cluster.addLogDir(id, '/second')
+  const empty = { name: 'empty', partitions: 6, replicationFactor: 2, configs: { 'min.insync.replicas': '2' } }
+  await clock.drive(cluster.client().admin().topics.create(empty))
+  await clock.runFor(2000)
   await restartWith('/kafka')
   const orders = { name: 'orders', assignments: [[1, 2, 3]], configs: { 'min.insync.replicas': '2' } }
   await clock.drive(cluster.client().admin().topics.create(orders))
