@@ -62,18 +62,16 @@ export async function describePipeline(
   const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
   const commands = await readSqlCommands(kafka)
   const logged = commands && findEndedQueries(commands, applications)
-  const paused = findPausedQueries(commands ?? [])
+  const paused = findPausedQueries(commands)
   const ended = logged ?? []
   const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
   for (const { id, manifest, inexact } of readers) {
-    const isRunning = (await memberHosts(kafka, id)).length > 0
-    const stopReason = paused.has(id) ? 'it is paused' : isRunning ? null : 'it is not running'
     parts.push({
       name: id,
       type: isSqlGroup(id) ? 'query' : 'application',
       inputs: manifest.inputs.map(({ topic }) => topic).filter((topic) => reached.has(topic)),
       outputs: manifest.outputs,
-      problem: inexact === null ? stopReason : describeInexact(id, inexact),
+      problem: inexact === null ? await stopReasonOf(kafka, id, paused) : describeInexact(id, inexact),
       delayMs: await timeLagOf(kafka, id),
     })
   }
@@ -160,6 +158,11 @@ async function follow(
   return { reached, readers }
 }
 
+async function stopReasonOf(kafka: Kafka, id: string, paused: ReadonlySet<string>): Promise<string | null> {
+  if (paused.has(id)) return 'it is paused'
+  return (await memberHosts(kafka, id)).length > 0 ? null : 'it is not running'
+}
+
 /** In their order. Resolves to null if the user may not read them. */
 async function readSqlCommands(kafka: Kafka): Promise<unknown[] | null> {
   const store = new TopicStore(kafka, { topic: SQL_COMMANDS_TOPIC, prefix: 'command ', parse: (json: unknown) => json })
@@ -168,9 +171,9 @@ async function readSqlCommands(kafka: Kafka): Promise<unknown[] | null> {
 }
 
 /** By application id. A paused query stays in its group. */
-function findPausedQueries(commands: readonly unknown[]): Set<string> {
+function findPausedQueries(commands: readonly unknown[] | null): Set<string> {
   const queries = new Map<string, { applicationId: string; isPaused?: boolean | undefined }>()
-  for (const { command } of commands.filter((entry) => v.is(stateChange, entry))) {
+  for (const { command } of commands?.filter((entry) => v.is(stateChange, entry)) ?? []) {
     if ('query' in command) {
       queries.set(command.query.id, command.query)
       continue

@@ -106,7 +106,8 @@ class ArrayReader {
     if (mark !== '[' && mark !== '{') return
     if (keys.length === 0 && mark === '{') this.#path ??= GEOJSON_ARRAY
     const names = this.#path?.split('.') ?? []
-    const isAtPath = names.length === keys.length && names.every((name, at) => name === '*' || name === `${keys[at]}`)
+    const isAtPath =
+      names.length === keys.length && names.every((name, depth) => name === '*' || name === `${keys[depth]}`)
     keys.push(mark === '[' ? 0 : '')
     if (mark === '{' || !isAtPath) return
     // Nothing must be sent if the text before the array is invalid.

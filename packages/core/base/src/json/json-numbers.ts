@@ -9,7 +9,7 @@ interface JsonWithSource {
 
 const json = JSON as unknown as JsonWithSource
 /** A double holds 15 digits. V8 searches several times faster without counted repetitions and alternatives. */
-const MANY_DIGITS = new RegExp(`\\d${'[\\d.]'.repeat(15)}`)
+const MANY_DIGITS = /\d[\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.][\d.]/
 const LARGE_EXPONENT = /[eE](?<=\d.)[+-]?\d\d\d/
 /** Both, only where a JSON number can begin. Ids and digests in strings rarely match. */
 const LONG_NUMBER_TOKEN = /(?:^|[:,[\s])-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})/
