@@ -21,6 +21,8 @@ export interface Case {
   readonly peer: string
   /** The highest acceptable ratio of wall times at the largest size. */
   readonly goal?: number
+  /** Larger inputs are skipped. */
+  readonly maxRecords?: number
   /** Each side throws if its result is wrong. */
   ottla(stage: Stage): Promise<Timing>
   theirs(stage: Stage): Promise<Timing>

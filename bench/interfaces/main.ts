@@ -57,7 +57,7 @@ async function measureAll(platform: Platform): Promise<Map<Case, Result[]>> {
   for (const size of sizes) {
     const stage = new Stage(platform, generateInput(platform.dir, size))
     await stage.fill()
-    for (const one of cases) {
+    for (const one of cases.filter(({ maxRecords = Infinity }) => size <= maxRecords)) {
       // The first call starts the services that it needs, and fills the cache of compiled code.
       if (size === sizes[0]) await one.ottla(stage)
       const result = await measure(one, stage)
@@ -74,11 +74,12 @@ function cellOf({ ratio, ottla, theirs }: Result): string {
 
 function report(results: ReadonlyMap<Case, readonly Result[]>): string {
   const rows = [...results]
+    .filter(([, bySize]) => bySize.length > 0)
     .sort(([, a], [, b]) => b.at(-1)!.ratio - a.at(-1)!.ratio)
     .map(([{ name, peer, goal }, bySize]) => [
       name,
       peer,
-      ...bySize.map(cellOf),
+      ...sizes.map((_, index) => (bySize[index] === undefined ? 'beyond its limit' : cellOf(bySize[index]))),
       goal === undefined ? '-' : `${goal}: ${bySize.at(-1)!.ratio <= goal ? 'met' : 'missed'}`,
       bySize.map(({ megabytes }) => (megabytes === undefined ? '-' : digits(megabytes))).join(', '),
     ])
@@ -119,7 +120,7 @@ try {
   console.log(text)
   if ([options.only, options.sizes, options.checkout].every((option) => option === undefined)) {
     writeSection(join(rootDir, 'bench', 'results.md'), '## Interfaces', [
-      `Written by \`npm run bench:interfaces\`; do not edit. Each cell is Ottla's wall time relative to its peer's, and both in seconds: medians of ${options.pairs} alternating runs, including the start of each process.`,
+      `Written by \`npm run bench:interfaces\`; do not edit. Each cell is Ottla's wall time relative to its peer's, and both in seconds: ${options.pairs === '1' ? 'one run each' : `medians of ${options.pairs} alternating runs`}, including the start of each process.`,
       `The records are new JSON orders of about 140 bytes, in six partitions of \`ottla dev\` on the same ${cpus().length} cores, and every result is checked. The goal applies to the largest input. Memory is the peak of Ottla's command at each size.`,
       '',
       text,

@@ -80,6 +80,12 @@ function restore(stage: Stage, url: string): Promise<Timing> {
   return stage.checkWrite(restoreAs, { createsTopic: true })
 }
 
+async function exportTopic(stage: Stage): Promise<Timing> {
+  const url = `${stage.platform.banner.http}/api/topics/${stage.topic}/export`
+  const timing = await timed(async () => pipeline((await request(url)).body!, createWriteStream(stage.output)))
+  return stage.checkOutput(timing, field('value'))
+}
+
 function kcatCopy(stage: Stage): Promise<Timing> {
   const kcat = `kcat -q -b ${stage.platform.banner.kafka}`
   const read = `${kcat} -C -e -X fetch.wait.max.ms=10 -t ${stage.topic}`
@@ -130,11 +136,7 @@ export const SERVICE_CASES: readonly Case[] = [
       await (await request(`${stage.platform.banner.gateway}/topics/${topic}/records`, 'POST', body)).arrayBuffer()
     }),
   ),
-  reading('console: export', async (stage) => {
-    const url = `${stage.platform.banner.http}/api/topics/${stage.topic}/export`
-    const timing = await timed(async () => pipeline((await request(url)).body!, createWriteStream(stage.output)))
-    return stage.checkOutput(timing, field('value'))
-  }),
+  { ...reading('console: export', exportTopic), maxRecords: 100_000 },
   writing('connector: `FileStreamSource`', (stage, topic) =>
     withConnector(stage, { 'connector.class': 'FileStreamSource', file: stage.input.files.jsonl, topic }, () =>
       untilFilled(stage, stage.platform.kafka, topic),
