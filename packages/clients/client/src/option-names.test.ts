@@ -149,6 +149,7 @@ it('checks the options of every admin call', async () => {
     'constructor',
     'defaultAt',
     'listEnds',
+    'listPurgeOffsets',
   ]
   const wrong = { timeout: 1 }
   for (const [area, api] of Object.entries(admin) as [string, Record<string, Method>][]) {

@@ -17,7 +17,7 @@ import { resolveNamedRegistry } from './registry-address.ts'
 
 /** These contact no cluster, or take the options and files of Apache Kafka's tools. */
 const EXEMPT =
-  /^(init|completion|kafka|mirror-maker|secure init|secure add-node|container [\w-]+|profile (use|ls|delete)|backup (verify|prune|list|keys|erase-key))$/
+  /^(init|completion|kafka|mirror-maker|supervised-broker|secure init|secure add-node|container [\w-]+|profile (use|ls|delete)|backup (verify|prune|list|keys|erase-key))$/
 
 const directory = mkdtempSync(join(tmpdir(), 'ottla-options-'))
 const config = join(directory, 'client.properties')
