@@ -1,4 +1,4 @@
-/** The only replica continues after its remote segments while its disk is out of `log.dirs`. Then the disk returns. */
+/** The only replica's disk is given up, and the log continues after its remote segments. Then the disk returns. */
 import { expect, it } from 'vitest'
 import { AT, TieredCluster } from './tiered.test-support.ts'
 
@@ -21,6 +21,9 @@ it.for([0, 1])('after %i newer segments, a returned disk replaces only a log wit
   await t.run(t.producer.send(AT.topic, { value: 'local' }))
 
   await restartWith('/kafka')
+  expect(cluster.leaderOf(AT.topic)).toBe(-1)
+  await t.run(t.admin.replicas.electLeaders('unclean', [AT]))
+  await t.pass(10_000)
   await t.set({ 'segment.ms': '1000' })
   const newer = await t.write(segments)
   await t.allRemote()
