@@ -38,8 +38,8 @@ export async function execute(stage: Stage, logs: string): Promise<Outcome> {
   const env = { ...process.env, ...stage.env, CI_REPORT: reportFile }
   const child = spawn('bash', ['-c', line], { stdio: ['ignore', log, log], detached: true, env })
   groups.add(child.pid!)
-  // A hang guard, several times what the stage takes.
-  const limit = Number(process.env['CI_STAGE_LIMIT_SECONDS'] ?? 300 + 3 * cost)
+  // A hang guard. A slow machine can take more than four times the cost of a stage.
+  const limit = Number(process.env['CI_STAGE_LIMIT_SECONDS'] ?? 300 + 6 * cost)
   let isHanging = false
   const guard = setTimeout(() => {
     isHanging = true
