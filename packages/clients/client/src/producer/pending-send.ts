@@ -15,7 +15,6 @@ export interface RecordMetadata {
   readonly logStartOffset: number | null
 }
 
-/** @internal */
 export interface RecordFailure {
   /** The position of the record in its call. */
   readonly index: number
