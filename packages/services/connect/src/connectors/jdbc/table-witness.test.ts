@@ -74,8 +74,11 @@ async function startCopy(file: string, topicId: string, onCheck: (target: CopyTa
     timestamp: 0,
   })
   return {
-    write: (changes: readonly Change[], partition = 0): Promise<void> => {
-      const records = changes.map((change) => recordOf(change, partition))
+    write: (changes: readonly Change[], partition = 0, { hasSchema = true } = {}): Promise<void> => {
+      const records = changes.map((change) => ({
+        ...recordOf(change, partition),
+        ...(!hasSchema && { valueSchema: null }),
+      }))
       return receipts.track(partition, offset, () => task.write(records))
     },
     isIntact: async (): Promise<boolean> => {
@@ -218,6 +221,14 @@ test('an upsert resets only the columns that its own copy has filled', async () 
   database.exec('ALTER TABLE rows ADD amount int; UPDATE rows SET amount = 1')
   await first.write([[1, 9, 'price']])
   expectRow({ id: 1, amount: 1, price: 9, note: 'mine' })
+})
+
+test('a record without a schema replaces the whole row too', async () => {
+  const { database, startCopy } = setUp('id int PRIMARY KEY, amount int, price int')
+  const copy = await startCopy()
+  await copy.write([[1, 5]], 0, { hasSchema: false })
+  await copy.write([[1, 7, 'price']], 0, { hasSchema: false })
+  expect(database.prepare('SELECT * FROM rows').all()).toEqual([{ id: 1, amount: null, price: 7 }])
 })
 
 test.each(['before', 'after'])('a write is retried if its table vanishes just %s the check', async (moment) => {

@@ -28,7 +28,7 @@ const witnessSchema = v.object({
   presence: v.string(),
   /** Only those of the last written row, because a user may add or drop others. */
   columns: v.array(v.object({ name: v.string(), type: v.string(), digest: v.string() })),
-  /** By copy: the columns that it has ever filled from a schema's field. Nothing else tells them from a user's. */
+  /** By copy: the columns that it has ever filled. Nothing else tells them from a user's. */
   ownColumns: v.optional(v.array(v.tuple([v.string(), v.array(v.string())]))),
 })
 const storedSchema = v.pipe(v.string(), v.parseJson(), witnessSchema)
@@ -121,9 +121,7 @@ export class TableWitness {
     const owners = new Map(ownColumns.map(([copy, names]) => [copy, names.filter((name) => writable.has(name))]))
     const own = new Set(owners.get(this.#copyName))
     for (const { nonKeyCells } of rows) {
-      for (const { column, schema } of nonKeyCells ?? []) {
-        if (schema !== null) own.add(column)
-      }
+      for (const { column } of nonKeyCells ?? []) own.add(column)
     }
     return owners.set(this.#copyName, [...own])
   }
