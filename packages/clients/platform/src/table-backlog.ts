@@ -47,8 +47,9 @@ export class TableBacklog {
 
   /** A replay sees a row only if its tombstone still has the whole retention time left. */
   async restart(topicId: string): Promise<void> {
+    const startOffsets = byPartition(await this.#ranges()).map(({ from }) => from)
     const current = await this.#current(topicId)
-    await this.#options.store({ ...current, endOffsets: [], replayEndOffsets: current.endOffsets })
+    await this.#options.store({ ...current, endOffsets: startOffsets, replayEndOffsets: current.endOffsets })
   }
 
   get isDue(): boolean {
@@ -95,9 +96,10 @@ export class TableBacklog {
     const earlierMs = isPurgeKnown ? Infinity : (last.retentionMs ?? Infinity)
     const horizonMs = nowMs - Math.min(earlierMs, await this.#deleteRetentionMs())
     if (last.atMs >= horizonMs) return false
-    for (const range of ranges) {
-      // All records after a recent one are recent too. Before it, any missing offset may have been a tombstone.
+    for (const [index, range] of ranges.entries()) {
       let next = last.endOffsets[range.partition] ?? 0
+      if (isPurgeKnown && Math.max(range.from, purgeOffsets[index]!) <= next) continue
+      // All records after a recent one are recent too. Before it, any missing offset may have been a tombstone.
       const isLast = ({ offset, timestamp }: ConsumerRecord): boolean => offset !== next++ || timestamp >= horizonMs
       const found = await this.#find([{ ...range, from: next }], 'read_uncommitted', isLast)
       if (found === null ? next < range.to : found.offset >= next) return true

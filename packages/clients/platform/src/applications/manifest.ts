@@ -130,7 +130,7 @@ export interface ManifestEntries {
   readonly staleRows: StaleRows | null
   /** Where the last rebuild that emptied them has left the start of its outputs. */
   readonly truncatedOutputs: TopicOffsets
-  /** By topic, how far a SQL query has provably read its tables. */
+  /** By topic, how far the application has provably read its tables. */
   readonly checkpoints: Readonly<Record<string, BacklogCheckpoint>>
   /** The current version of a SQL server's query. */
   readonly query?: unknown

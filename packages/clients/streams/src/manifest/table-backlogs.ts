@@ -1,8 +1,4 @@
-/**
- * Stops a SQL query that may have missed the deletes of a table. Other applications are not checked, because their
- * accounts need not be able to read a topic's `delete.retention.ms`.
- */
-import { isSqlGroup } from '@ottla/base/system-topics'
+/** Stops an application that may have missed the deletes of a table. */
 import type { Kafka } from '@ottla/client'
 import type { ManifestEntries, ManifestInput, ManifestStore } from '@ottla/platform/manifest'
 import { MIN_BACKLOG_MS, TableBacklog } from '@ottla/platform/table-backlog'
@@ -20,7 +16,7 @@ export class TableBacklogs {
   constructor(kafka: Kafka, applicationId: string, store: ManifestStore, inputs: readonly ManifestInput[]) {
     this.#kafka = kafka
     this.#store = store
-    const tables = isSqlGroup(applicationId) ? inputs.filter(({ roles }) => roles.includes('table')) : []
+    const tables = inputs.filter(({ roles }) => roles.includes('table'))
     this.#tables = tables.map((input) => ({
       ...input,
       backlog: new TableBacklog({
@@ -40,7 +36,7 @@ export class TableBacklogs {
     }))
   }
 
-  /** Call before joining the group. Resolves to false if it has marked the query as inexact. */
+  /** Call before joining the group. Resolves to false if it has marked the application as inexact. */
   async checkStart({ manifest, checkpoints }: ManifestEntries): Promise<boolean> {
     this.#checkpoints = manifest?.isReset === false ? checkpoints : {}
     for (const { topic, topicId, backlog } of this.#tables) {
@@ -55,14 +51,14 @@ export class TableBacklogs {
     return true
   }
 
-  /** Call regularly while the query runs. */
+  /** Call regularly while the application runs. */
   async check(signal: AbortSignal): Promise<void> {
     this.#signal = signal
     for (const { topic, topicId, backlog } of this.#tables) {
       if (!backlog.isDue || this.#isRecent(topic)) continue
       this.#checkpoints = (await this.#store.read({ signal })).checkpoints
       if (this.#isRecent(topic)) continue
-      // The check comes first, because the query may have caught up by skipping the tombstones.
+      // The check comes first, because the application may have caught up by skipping the tombstones.
       if (await backlog.mayMissDeletes(topicId, MIN_BACKLOG_MS)) return await this.#markInexact(topic)
       await backlog.update(topicId)
     }
