@@ -52,12 +52,10 @@ export class FlushMarkers {
   get flushedEpoch(): number {
     const ids = this.#dirs.map(({ directoryId }) => directoryId)
     const hasAllDirs = this.#registeredDirs.length > 0 && this.#registeredDirs.every((id) => ids.includes(id))
-    // A directory that has returned intact took no part in that epoch. One that replaces another must answer for it.
-    const hasReturned = ({ online, directoryId, flushedEpoch }: LogDir): boolean =>
-      hasAllDirs && online && flushedEpoch >= 0 && !this.#registeredDirs.includes(directoryId!)
-    const epochs = new Set(
-      this.#dirs.filter((dir) => !hasReturned(dir)).map((dir) => (dir.online ? dir.flushedEpoch : -1)),
-    )
+    // A new directory, or one that has returned intact, took no part in that epoch, unless it replaces another.
+    const isAdded = ({ online, directoryId, flushedEpoch, wasEmpty }: LogDir): boolean =>
+      hasAllDirs && online && (flushedEpoch >= 0 || wasEmpty) && !this.#registeredDirs.includes(directoryId!)
+    const epochs = new Set(this.#dirs.filter((dir) => !isAdded(dir)).map((dir) => (dir.online ? dir.flushedEpoch : -1)))
     return epochs.size === 1 ? [...epochs][0]! : -1
   }
 
