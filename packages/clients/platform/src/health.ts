@@ -41,7 +41,8 @@ const NO_CONTROLLER: HealthProblem = {
   kind: 'controller',
   subject: 'quorum',
   problem: 'no controller',
-  details: 'has no reachable leader. Start a majority of the controllers',
+  details:
+    'has no reachable leader. Start a majority of the controllers. If they have lost their metadata, see `ottla storage recover-quorum --help`',
 }
 
 const HIDDEN_TOPICS: HealthProblem = {
