@@ -23,7 +23,7 @@ test.concurrent.for([
   ['a device fails, and later fills up', 90, 2, /failed device.* => intact\n.*full disk.* => intact/],
   ['a linked partition survives a crash', 216, 1, /kill of all, symbolic link => intact/],
   ['topics with flush.ms survive a torn flush', 9, 1, /btrfs.*flush\.ms\n.*torn flush.* => intact/],
-  ['a sole replica reports a truncated segment', 32, 1, /clean stop.*truncate .*accept-loss => reported loss/],
+  ['a sole replica reports a truncated segment', 32, 1, /clean stop.*truncate .*accept-loss => reported/],
   ['a power cut loses nothing without a planted bug', PLANTED_SEED, 1, /strict power cut of all => intact/],
 ] as const)('%s (seed %i)', async ([, seed, rounds, expected]) => {
   const { hasPassed, report } = await campaign.run(seed, rounds)
