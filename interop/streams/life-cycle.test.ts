@@ -78,8 +78,7 @@ test.for(programs)('results stay exact on $name', { timeout: 600_000 + LIFE_CYCL
     try {
       await (own % 4 === 0 ? new SqlCycle(cycle, server) : new StreamsCycle(cycle)).run(STEPS)
     } catch (error) {
-      failures.push(`seed ${own}`)
-      console.log(`seed ${own}: ${String(error)}\n  ${cycle.history.join('\n  ')}`)
+      failures.push(`seed ${own}: ${String(error)}\n  ${cycle.history.join('\n  ')}`)
     }
     await cycle.shop.close()
     const { topics } = kafka.admin()
