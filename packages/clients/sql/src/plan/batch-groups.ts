@@ -1,6 +1,5 @@
 import type { Processor } from '@ottla/streams'
 import { DistinctSets } from '../functions/distinct-sets.ts'
-import { keyOf } from '../functions/text.ts'
 import { sizeOf } from '../run/size.ts'
 import type { Contribution, Grouping, GroupState } from './group.ts'
 import type { Result, Rows, Window } from './row.ts'
@@ -38,11 +37,11 @@ export class BatchGroups implements Iterable<Group> {
   readonly processor: Processor<string, Rows, string, Result> =
     () =>
     ({ value, timestamp }) => {
-      const { contributionOf, windows } = this.#options
+      const { grouping, contributionOf, windows } = this.#options
       const found = contributionOf(value)
       if (found === null) return
       const contribution = this.#sets === undefined ? found : { ...found, sets: this.#sets }
-      const key = keyOf(contribution.values)
+      const key = grouping.exactKeyOf(contribution.values)
       if (windows === null) return this.#add(key, key, undefined, contribution)
       for (const window of windows.windowsFor(timestamp)) this.#add(`${window.start} ${key}`, key, window, contribution)
     };

@@ -1,9 +1,11 @@
 import { hasRawKey } from '../catalog/source.ts'
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNames, findAggregate } from '../functions/aggregates.ts'
+import { describeValue } from '../functions/comparisons.ts'
 import type { DistinctSets, SetStore } from '../functions/distinct-sets.ts'
 import { detachedCopy } from '../functions/json.ts'
 import { Multiset } from '../functions/multiset.ts'
+import { keyOf } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import type { CallExpression, Expression, Value } from '../language/syntax.ts'
 import { BIGINT, INTEGER, TIMESTAMP } from '../types/type.ts'
@@ -67,12 +69,15 @@ export class Grouping {
     readonly arg: (rows: Rows) => Value
     readonly text: string
   }[] = []
+  /** The key of a single value of any type does not tell 1 from '1'. */
+  readonly #hasAmbiguousKeys: boolean
   readonly #compiledAggregates = new Map<string, CompiledExpression<Group>>()
 
   constructor(by: readonly KeyPart[], context: Context, inputKind: 'stream' | 'windows' | 'table') {
     this.#context = context
     this.#groupKeys = by
     this.#inputKind = inputKind
+    this.#hasAmbiguousKeys = by.length === 1 && by[0]!.type.kind === 'ANY'
   }
 
   /** The resolver for per-group expressions. */
@@ -105,6 +110,11 @@ export class Grouping {
     }
   }
 
+  /** Like `keyOf`, but never ambiguous. It is only for groups that are not stored. */
+  exactKeyOf(values: readonly Value[]): string {
+    return keyOf(this.#hasAmbiguousKeys && !isText(values[0]!) ? [...values, null] : values)
+  }
+
   initial(): GroupState {
     const states = this.#aggregates.map(({ aggregate }) => aggregate.initial())
     return { values: [], states, rowCount: this.#inputKind === 'table' ? 0 : undefined }
@@ -116,6 +126,12 @@ export class Grouping {
     { values, args, sets, store }: Contribution,
     old: GroupState,
   ): GroupState {
+    const hasRows = old.values.length > 0 && old.rowCount !== 0
+    if (this.#hasAmbiguousKeys && hasRows && isText(old.values[0]!) !== isText(values[0]!)) {
+      throw new SqlError(
+        `a group has both ${describeValue(old.values[0]!)} and ${describeValue(values[0]!)}, which have the same key. Group by cast(${this.#groupKeys[0]!.name} as string)`,
+      )
+    }
     const states = this.#aggregates.map(({ aggregate, text }, index) => {
       if (args[index] === null && aggregate.acceptsNull !== true) return old.states[index]!
       const stores = aggregate.needsStore ? { sets, multiset: store && new Multiset(store, key, index) } : undefined
@@ -185,6 +201,10 @@ export class Grouping {
       evaluate: ({ states }) => aggregate.result(states[stateIndex]!),
     }
   }
+}
+
+function isText(value: Value): boolean {
+  return typeof value === 'string' || Buffer.isBuffer(value) || value instanceof Time
 }
 
 function hasInferredType(expression: Expression, scope: Scope): boolean {

@@ -7,6 +7,7 @@ const PEOPLE = Array.from({ length: 400 }, (_, id) => ({
   power: String(id),
   home: { city: 'Oslo', ...(id === 1 && { floor: 3 }) },
   ...(id === 0 && { coupon: 'A' }),
+  code: id % 4 === 0 ? '1' : 1,
 }))
 
 async function query(select: string): Promise<unknown[][]> {
@@ -30,6 +31,13 @@ it.each([
     '[["null",10],[null,390]]',
   ],
   ['count(*) as n from people group by age, name order by n', '[[3],[7],[97],[293]]'],
+  ['code, count(*) as n from people group by code order by n', '[["1",100],[1,300]]'],
+  [
+    'count(*) as n from people window tumbling (size 1 hour) group by code order by n',
+    '[["1970-01-01T00:00:00.000Z",100],["1970-01-01T00:00:00.000Z",300]]',
+  ],
+  ['distinct code from people', '[["1"],[1]]'],
+  ['count(*) from table people group by cast(code as string)', '[[400]]'],
   ['distinct name from people order by name', '[["null"],[null]]'],
   ['count(*) from people where COUPON is not null', '[[1]]'],
   ['max("coupon") from people', '[["A"]]'],
@@ -47,6 +55,7 @@ it.each([
 it.each([
   ['cupon from people', /unknown column `cupon`. people has: .*coupon/],
   ['age from people where power > 100', /::number/],
+  ['code, count(*) from table people group by code', /both the text '1' and the number 1.*cast/],
   ['age from declared where 100 < power', /::number/],
 ])('explains the mistake in select %s', async (select, message) => {
   await expect(query(select)).rejects.toThrow(message)
