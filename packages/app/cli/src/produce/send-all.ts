@@ -149,14 +149,14 @@ class SendWindow {
     count: number,
     length: number,
   ): Promise<void> {
-    const failures = await sent
+    const results = await sent
+    const failures = results.filter((result) => result instanceof Error)
     this.#inFlightRecords -= count
     this.#inFlightLength -= length
     this.#outcome.acknowledged += count - failures.length
     this.#outcome.failedCount += failures.length
     if (failures.length === 0) return
-    const { index, error } = failures.reduce((first, other) => (other.index < first.index ? other : first))
-    this.#outcome.firstFailure ??= { position: positionAt(index), error }
+    this.#outcome.firstFailure ??= { position: positionAt(results.indexOf(failures[0]!)), error: failures[0] }
     this.#failed.abort()
   }
 }

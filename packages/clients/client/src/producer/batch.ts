@@ -148,7 +148,7 @@ export class Batch {
 
   /** Rejects the pending sends. The batch stays queued until it is acknowledged or fails. */
   abandon(error: Error): void {
-    for (const pendingSend of this.#pendingSends) pendingSend.abandon(error)
+    for (const [i, pendingSend] of this.#pendingSends.entries()) pendingSend.abandon(this.#sendIndexes[i]!, error)
   }
 
   get isSplittable(): boolean {

@@ -15,12 +15,6 @@ export interface RecordMetadata {
   readonly logStartOffset: number | null
 }
 
-export interface RecordFailure {
-  /** The position of the record in its call. */
-  readonly index: number
-  readonly error: Error
-}
-
 /** One call of `send`. Its records may be in different batches. */
 export class PendingSend {
   readonly size: number
@@ -30,9 +24,9 @@ export class PendingSend {
   /** True if its records for one partition must stay in one batch. */
   readonly isAtomic: boolean
   readonly promise: Promise<RecordMetadata[]>
-  /** If set, it receives the failures, and the call resolves without any results. */
-  readonly #failures: RecordFailure[] | undefined
-  readonly #results: RecordMetadata[] = []
+  /** If set, a record's error takes the place of its result, and the call never rejects. */
+  readonly #reportsEach: boolean
+  readonly #results: (RecordMetadata | Error)[] = []
   readonly #recordCounts: { failed: number } | undefined
   #unsettledCount: number
   #error: Error | null = null
@@ -45,9 +39,9 @@ export class PendingSend {
     calledAt: number,
     recordCounts?: { failed: number },
     isAtomic = false,
-    failures?: RecordFailure[],
+    reportsEach = false,
   ) {
-    this.#failures = failures
+    this.#reportsEach = reportsEach
     this.isAtomic = isAtomic
     this.#recordCounts = recordCounts
     this.calledAt = calledAt
@@ -55,7 +49,7 @@ export class PendingSend {
     this.codec = codec
     this.#unsettledCount = records
     // Results arrive partition by partition. Writes far beyond its end would turn an array into a hash table.
-    if (records > 1 && failures === undefined) this.#results.length = records
+    if (records > 1) this.#results.length = records
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
@@ -63,16 +57,14 @@ export class PendingSend {
   }
 
   stored(index: number, result: RecordMetadata): void {
-    if (this.#failures === undefined) this.#results[index] = result
-    this.#settleRecord()
+    this.#settleRecord(index, result)
   }
 
   /** A record has failed. The call rejects when all its records are settled, so that none of them is stored later. */
   failed(index: number, error: Error): void {
     if (this.#recordCounts !== undefined) this.#recordCounts.failed++
-    if (this.#failures === undefined) this.#error ??= error
-    else this.#failures.push({ index, error })
-    this.#settleRecord()
+    if (!this.#reportsEach) this.#error ??= error
+    this.#settleRecord(index, error)
   }
 
   /** Fails a call of which no record has reached a batch. */
@@ -80,14 +72,18 @@ export class PendingSend {
     for (let index = 0; index < this.size; index++) this.failed(index, error)
   }
 
-  /** Rejects the call now, although some of its records are not settled. */
-  abandon(error: Error): void {
-    this.#reject(this.#error ?? error)
+  /** Reports the error now, although the record may still be stored. */
+  abandon(index: number, error: Error): void {
+    if (this.#reportsEach) this.#settleRecord(index, error)
+    else this.#reject(this.#error ?? error)
   }
 
-  #settleRecord(): void {
+  #settleRecord(index: number, result: RecordMetadata | Error): void {
+    // An abandoned record keeps its error.
+    if (this.#results[index] !== undefined) return
+    this.#results[index] = result
     if (--this.#unsettledCount > 0) return
-    if (this.#error === null) this.#resolve(this.#results)
+    if (this.#error === null) this.#resolve(this.#results as RecordMetadata[])
     else this.#reject(this.#error)
   }
 }

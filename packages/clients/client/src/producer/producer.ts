@@ -9,7 +9,7 @@ import { Spans } from '../tracing/spans.ts'
 import { Accumulator } from './accumulator.ts'
 import { encodeRecords } from './encode.ts'
 import type { ProducerOptions, ProducerSettings } from './options.ts'
-import { PendingSend, type RecordFailure, type RecordMetadata } from './pending-send.ts'
+import { PendingSend, type RecordMetadata } from './pending-send.ts'
 import { type ProducerRecord, type RecordOptions, SEND_OPTIONS, type SendOptions } from './record.ts'
 import { Sender } from './sender.ts'
 import { requireCodec, resolveSettings } from './settings.ts'
@@ -142,17 +142,15 @@ export class Producer {
   }
 
   /**
-   * Like `sendBatch`, but resolves to the records that have failed, and never rejects.
+   * Like `sendBatch`, but resolves to the result or the error of each record, and never rejects.
    *
    * @internal
    */
-  sendEach(topic: string, records: readonly ProducerRecord[]): Promise<RecordFailure[]> {
-    const failures: RecordFailure[] = []
+  sendEach(topic: string, records: readonly ProducerRecord[]): Promise<(RecordMetadata | Error)[]> {
     const { length } = records
     // An async function would keep the records alive until they are acknowledged.
-    return Promise.try(this.#addNonTransactional.bind(this), topic, records, {}, failures).then(
-      () => failures,
-      (error: unknown) => Array.from({ length }, (_, index) => ({ index, error: toError(error) })),
+    return Promise.try(this.#addNonTransactional.bind(this), topic, records, {}, true).catch((error: unknown) =>
+      Array.from({ length }, () => toError(error)),
     )
   }
 
@@ -246,7 +244,7 @@ export class Producer {
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     options: SendOptions,
-    failures?: RecordFailure[],
+    reportsEach?: boolean,
   ): Promise<RecordMetadata[]> {
     const { signal } = options
     if (this.#sender.transactions !== null) {
@@ -255,7 +253,7 @@ export class Producer {
       )
     }
     if (signal?.aborted === true) return Promise.reject(abortedError(signal))
-    const added = this.#add(topic, records, options, failures)
+    const added = this.#add(topic, records, options, reportsEach)
     return signal === undefined ? added : untilAborted(added, signal, abortedError)
   }
 
@@ -263,7 +261,7 @@ export class Producer {
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     options?: RecordOptions,
-    failures?: RecordFailure[],
+    reportsEach?: boolean,
   ): Promise<RecordMetadata[]> {
     if (typeof topic === 'object' && ('topic' in topic || 'topicMessages' in topic)) {
       const advice = 'Use `send(topic, { key, value })` or `sendBatch(topic, records)`'
@@ -273,10 +271,10 @@ export class Producer {
     for (const name in options) {
       if (!(name in SEND_OPTIONS)) checkOptions('`send`', options, SEND_OPTIONS)
     }
-    if (!this.#spans.isActive) return this.#enqueue(topic, records, options, failures)
+    if (!this.#spans.isActive) return this.#enqueue(topic, records, options, reportsEach)
     const name = typeof topic === 'string' ? topic : topic.name
     return this.#spans.send(name, records, this.#tracesOnlyAdopted, (traced, encryption) =>
-      this.#enqueue(topic, traced, options, failures, encryption),
+      this.#enqueue(topic, traced, options, reportsEach, encryption),
     )
   }
 
@@ -284,7 +282,7 @@ export class Producer {
     topic: string | Topic<K, V>,
     records: readonly ProducerRecord<K, V>[],
     { compression }: RecordOptions = {},
-    failures?: RecordFailure[],
+    reportsEach?: boolean,
     encryption?: EncryptionObserver,
   ): Promise<RecordMetadata[]> {
     if (this.#closed || this.#engine.closed) {
@@ -304,7 +302,7 @@ export class Producer {
       this.#engine.world.clock.monotonic(),
       this.#sender.recordCounts,
       this.#settings.atomicSends,
-      failures,
+      reportsEach,
     )
     const encoded = encodeRecords(this.#engine, topic, records, encryption)
     if (Array.isArray(encoded)) queue.add({ records: encoded, pendingSend })

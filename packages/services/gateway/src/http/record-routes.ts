@@ -2,7 +2,7 @@
 
 import { sleep, stringifyJson } from '@ottla/base'
 import { anyObject } from '@ottla/http'
-import { sizeOfRecords } from '@ottla/platform'
+import { checkedWrite, sizeOfRecords } from '@ottla/platform'
 import * as v from 'valibot'
 import { GatewayError } from '../errors.ts'
 import { encodeWith, isBase64Object, plainBytes, type Writer, writerOfTopic } from '../records/from-json.ts'
@@ -107,31 +107,31 @@ async function produce(exchange: Exchange): Promise<Reply> {
   }
   const outgoing: OutgoingRecord[] = []
   for (const [index, { key, value, headers, partition, timestamp }] of records.entries()) {
-    outgoing.push({
-      key: await bytesOf(key, 'key', index),
-      value: await bytesOf(value, 'value', index),
-      ...(headers !== undefined && { headers: headersOf(headers, index) }),
-      ...(partition !== undefined && { partition }),
-      ...(timestamp !== undefined && { timestamp }),
-    })
+    // Awaiting plain bytes would cost more than producing them.
+    let keyBytes = bytesOf(key, 'key', index)
+    if (keyBytes instanceof Promise) keyBytes = await keyBytes
+    let valueBytes = bytesOf(value, 'value', index)
+    if (valueBytes instanceof Promise) valueBytes = await valueBytes
+    const headerBytes = headers && headersOf(headers, index)
+    outgoing.push({ key: keyBytes, value: valueBytes, headers: headerBytes, partition, timestamp })
     exchange.memory.reserveRecord(outgoing[index]!)
   }
   if (checksConflicts) {
     const encodingOf = (part: KeyOrValue, index: number): string =>
       writerOf(part, index)?.known.schemaType ??
       (formats[part] !== 'json' && isBase64Object(records[index]![part]) ? 'exact' : 'text')
-    const writes = outgoing.map((record, index) => ({
-      ...record,
-      keyEncoding: encodingOf('key', index),
-      valueEncoding: encodingOf('value', index),
-    }))
+    const writes = outgoing.map((record, index) =>
+      checkedWrite(record, encodingOf('key', index), encodingOf('value', index)),
+    )
     await exchange.shared.conflictCheck.checkTimestamps(caller, topic, outgoing)
     await exchange.shared.conflictCheck.check(caller, topic, writes)
   }
   const results = await produceRecords(exchange, outgoing)
   const failed = results.filter((result) => result instanceof GatewayError)
   if (failed.length === results.length) throw failed[0]!
-  const json = results.map((result) => (result instanceof GatewayError ? result.json : JSON.stringify(result)))
+  const json = results.map((result) =>
+    result instanceof GatewayError ? result.json : `{"partition":${result.partition},"offset":${result.offset}}`,
+  )
   return { status: failed.length === 0 ? 200 : 207, json: `{"results":[${json.join()}]}` }
 }
 

@@ -37,7 +37,7 @@ export class ConflictCheck {
   async checkTimestamps(
     { kafka, clock, id }: Caller,
     topic: string,
-    records: readonly { readonly timestamp?: number }[],
+    records: readonly { readonly timestamp?: number | undefined }[],
   ): Promise<void> {
     if (records.every(({ timestamp }) => timestamp === undefined)) return
     const retention = await this.#retentions.getOrCompute(`${topic} ${id}`, () => fetchRetention(kafka, topic))

@@ -125,7 +125,7 @@ export function plainBytes(value: unknown, format: Format, name: string): Buffer
 }
 
 export function isBase64Object(value: unknown): value is { readonly base64: unknown } {
-  return isObject(value) && Object.keys(value).length === 1 && 'base64' in value
+  return isObject(value) && 'base64' in value && Object.keys(value).length === 1
 }
 
 export function jsonBytes(value: unknown): Buffer {

@@ -19,10 +19,10 @@ const UNKNOWN_ID_ERROR = new GatewayError(503, 'Cannot write the records: the br
 export interface OutgoingRecord {
   readonly key: Buffer | null
   readonly value: Buffer | null
-  readonly headers?: Readonly<Record<string, readonly (Buffer | null)[]>>
-  readonly partition?: number
+  readonly headers?: Readonly<Record<string, readonly (Buffer | null)[]>> | undefined
+  readonly partition?: number | undefined
   /** In ms since 1970. */
-  readonly timestamp?: number
+  readonly timestamp?: number | undefined
 }
 
 export type WriteResult = { readonly partition: number; readonly offset: number } | GatewayError
@@ -61,11 +61,8 @@ export async function write(
       failsOnUnknownId: false,
     })
   }
-  const { producer } = caller
-  return await Promise.all(
-    records.map((record) =>
-      producer.send(topic, record).then(({ partition, offset }) => ({ partition, offset: offset! }), gatewayError),
-    ),
+  return (await caller.producer.sendEach(topic, records)).map((result) =>
+    result instanceof Error ? gatewayError(result) : { partition: result.partition, offset: result.offset! },
   )
 }
 
