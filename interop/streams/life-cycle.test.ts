@@ -67,7 +67,8 @@ test.for(programs)('results stay exact on $name', { timeout: 600_000 + LIFE_CYCL
   })
   await Promise.all(nodes.map((node) => node.start(program)))
   const brokers = nodes.map(({ address }) => address)
-  await using kafka = new Kafka({ brokers, logger: 'error' })
+  // A busy broker can take more than the default five seconds to learn of a new topic.
+  await using kafka = new Kafka({ brokers, logger: 'error', missingTopicTimeoutMs: 120_000 })
   const server = await sharedSqlServer(brokers, join(dir, 'sql'))
   const site = { kafka, brokers, tally: new Map<string, number>() }
   const failures: string[] = []
