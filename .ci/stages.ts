@@ -80,6 +80,7 @@ const SHARE_GROUPS = under(
 const CAPTURE = under('services/connect/src', 'connectors/debezium/', 'discover/', 'worker/compacted-topics.ts')
 /** What every captured row passes through on its way to a target. */
 const PIPELINE = [...CAPTURE, ...under('services/connect/src', 'worker/', 'converters/', 'data/')]
+const APPLICATIONS = ['packages/clients/streams/', 'packages/clients/platform/src/applications/']
 const METRICS = ['packages/cluster/server/src/observability/', 'deploy/grafana/', 'deploy/prometheus/']
 const IMAGE = ['deploy/image/', 'packages/app/cli/src/container/']
 
@@ -113,7 +114,8 @@ export const stages: readonly Stage[] = [
   // Subsets of the stages above.
   { name: 'docs/checks', cost: 20, requiredBy: 'prose only', command: 'npm run check -- --docs' },
   { name: 'docs/examples', cost: 90, requiredBy: 'prose only', isAlone: true, command: 'npm test -- --docs' },
-  { name: 'simulation', cost: 250, requiredBy: SIMULATOR, command: `${SIMULATE} 1..40` },
+  { name: 'simulation', cost: 125, requiredBy: SIMULATOR, command: `${SIMULATE} 1..20` },
+  { name: 'more-simulation', cost: 125, covers: SIMULATOR, command: `${SIMULATE} 21..40` },
   {
     name: 'tiered-simulation',
     cost: 60,
@@ -415,7 +417,7 @@ export const stages: readonly Stage[] = [
   }),
   interop('security/managed-kafka', 180, {
     reads: ['docs/applications/managed-kafka.md'],
-    requiredBy: [
+    covers: [
       'interop/security/managed/',
       'packages/clients/client/src/client-properties.ts',
       'packages/clients/client/src/credentials/',
@@ -489,9 +491,12 @@ export const stages: readonly Stage[] = [
   interop('streams/kills', 110, {
     covers: ['packages/clients/streams/', 'packages/clients/streams-state/'],
   }),
-  interop('streams/life-cycle', 240, {
-    requiredBy: ['packages/clients/streams/src/manifest/', 'packages/clients/platform/src/applications/'],
-    covers: ['packages/clients/streams/'],
-  }),
+  { ...interop('streams/life-cycle', 120, { requiredBy: APPLICATIONS }), env: { INTEROP_SERVER: 'ottla' } },
+  {
+    ...interop('streams/life-cycle', 240, { covers: APPLICATIONS }),
+    name: 'streams/life-cycle-kafka',
+    testFile: 'streams/life-cycle',
+    env: { INTEROP_SERVER: '4.4.0' },
+  },
   interop('streams/tools', 40, { covers: ['packages/cluster/coordinator/src/group/streams/'] }),
 ]
