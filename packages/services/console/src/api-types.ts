@@ -44,6 +44,8 @@ export interface Overview {
   readonly problems: readonly Problem[]
   /** The checks that could not run, each with its reason. `problems` is complete only if there are none. */
   readonly unchecked: readonly string[]
+  /** The number of active alerts without a delay. It includes those that cannot be checked at present. */
+  readonly activeAlerts: number
   /** The groups that are furthest behind. */
   readonly readers: readonly GroupRow[]
   /** Newest first. */
@@ -87,7 +89,7 @@ export interface Problem {
   /** A topic, a group, a connector, a mirror or the id of a broker. */
   readonly subject: string
   readonly text: string
-  /** null if it began before the console was opened. */
+  /** When the cluster says that it began, or else when the console first saw it. null for a connector. */
   readonly since: number | null
 }
 
@@ -154,8 +156,12 @@ export interface TopicList {
   readonly topics: readonly TopicRow[]
 }
 
-/** `not late yet`: the lag grows, but it is still below the limit of the group. */
-export type GroupStatus = 'keeps up' | 'not late yet' | 'behind' | 'stopped' | 'no members' | 'rebalancing' | 'unknown'
+/**
+ * `not late yet`: the lag grows, but it is still below the limit of the group. `no commits`: the group has never
+ * committed. `unknown`: what is known of the lag shows no problem, but the rest might.
+ */
+export type GroupStatus =
+  'keeps up' | 'not late yet' | 'behind' | 'stopped' | 'no members' | 'rebalancing' | 'no commits' | 'unknown'
 
 export interface GroupRow {
   readonly id: string
@@ -167,6 +173,8 @@ export interface GroupRow {
   readonly unread: Int64 | null
   /** The age of the oldest unread record. null if unknown. */
   readonly lagMs: number | null
+  /** True if the lag of a partition is unknown. `unread` and `lagMs` are then null, or lower bounds. */
+  readonly isPartial: boolean
   /** The time lag at which the group counts as behind. It is higher for groups that commit infrequently. */
   readonly lateMs: number
   /** The direction of the lag. null until there are enough samples. */
@@ -376,8 +384,10 @@ export interface GroupPartition {
   readonly partition: number
   /** The offset of the next record for the group. null if it has committed none. */
   readonly committed: Int64 | null
-  readonly end: Int64
-  readonly unread: Int64
+  /** null if the leader does not respond. */
+  readonly end: Int64 | null
+  /** null without `end`, and if the partition has records but no committed offset. */
+  readonly unread: Int64 | null
   readonly lagMs: number | null
   /** Records that share group members have acquired but not acknowledged. null if unknown. */
   readonly inFlight: number | null

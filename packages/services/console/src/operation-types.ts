@@ -90,6 +90,8 @@ export interface AlertRule {
   readonly active: number
   /** All alerts since the console began to watch. */
   readonly fired: number
+  /** True if the latest poll could not check the rule everywhere. */
+  readonly isUnknown: boolean
 }
 
 export interface AlertRow {
@@ -100,6 +102,8 @@ export interface AlertRow {
   readonly since: number
   /** null while the alert is active. */
   readonly until: number | null
+  /** True if the latest poll could not check the problem. `text` is then the last one seen. */
+  readonly isUnknown: boolean
 }
 
 /** Who has changed the cluster, who was refused, and which logins have failed. */

@@ -120,6 +120,26 @@ describe('ottla group lag --max-time-lag', () => {
     expect([code, err]).toEqual([1, expect.stringContaining('the result is incomplete')])
   })
 
+  it('does not count the records of a partition without a commit as late', async () => {
+    const { server, check } = await startLaggingGroup(Date.now() - 7_200_000)
+    await using kafka = new Kafka({ brokers: server.brokers })
+    await kafka.admin().groups.deleteOffsets('billing', { topic: 'orders', partition: 0 })
+    const consumer = kafka.consumer({
+      groupId: 'billing',
+      topics: ['orders'],
+      autoOffsetReset: 'earliest',
+      autoCommit: false,
+    })
+    void consumer.run(() => {})
+    await expect.poll(() => kafka.admin().groups.lag('billing'), { timeout: 20_000 }).toHaveLength(2)
+    expect(await check()).toMatchObject({ code: 1, err: expect.stringContaining('no committed offset') as string })
+    const { out } = await run('group', 'lag', '-b', server.bootstrapServers, '-o', 'json')
+    expect(JSON.parse(out)).toMatchObject([{ lag: null, lagMs: null, isPartial: true }])
+    // The client still returns the number of records, as an upper bound.
+    const [lag] = await kafka.admin().groups.lag('billing', { time: true })
+    expect(lag).toMatchObject({ committed: null, lag: 1, lagMs: null })
+  })
+
   it('fails if a partition cannot be checked', async () => {
     const { server, check } = await startLaggingGroup(Date.now())
     expect(await check()).toMatchObject({ code: 0, err: '' })

@@ -1,15 +1,8 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
 
-import { maxOf } from '@ottla/base/arrays'
 import { escapeControls, shellQuote } from '@ottla/base/escape'
-import {
-  type GroupMember,
-  type Kafka,
-  type PartitionLag,
-  type PlannedOffset,
-  partial,
-  type ResetTarget,
-} from '@ottla/client'
+import type { GroupDescription, GroupMember, Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
+import { type LagSummary, type MeasuredLag, measureLag, summarizeLag } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
@@ -69,33 +62,43 @@ function addDescribeCommand(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla group describe billing')
     .action(async (groupId: string, options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
-        const { groups } = kafka.admin()
-        const [[description], lag] = await withGroupSuggestions(kafka, groupId, async () =>
-          Promise.all([groups.describe(groupId), partial(groups.lag(groupId, { time: true }))]),
-        )
-        const { state, type, assignor, members } = description!
+        const { description, partitions } = await describeWithLag(kafka, groupId)
+        const { state, type, assignor, members } = description
         if (options.output === 'table') {
           const by = assignor === '' ? '' : `, assigned by ${assignor}`
           print(`${escapeControls(`${groupId}  ${state}  ${type}, ${pluralize(members.length, 'member')}${by}`)}\n\n`)
         }
-        const rows = lag.succeeded.map(partitionRow)
-        if (options.output === 'json') print(`${JSON.stringify({ ...description!, partitions: rows }, null, 2)}\n`)
+        const rows = partitions.map(partitionRow)
+        if (options.output === 'json') print(`${JSON.stringify({ ...description, partitions: rows }, null, 2)}\n`)
         else printRows(rows, options.output, type === 'share' ? SHARE_COLUMNS : PARTITION_COLUMNS)
         if (type === 'share' && options.output === 'table' && members.length > 0) {
           print(`\n${formatTable(members, MEMBER_COLUMNS)}`)
         }
-        throwIfIncomplete(Array.from(lag.failed.values(), ({ message }) => message))
+        throwIfIncomplete(partitions.flatMap(({ error }) => error ?? []))
       })
     })
 }
 
-type PartitionRow = Omit<PartitionLag, 'member'> & {
+interface DescribedGroup {
+  readonly description: GroupDescription
+  readonly partitions: readonly MeasuredLag[]
+}
+
+async function describeWithLag(kafka: Kafka, groupId: string): Promise<DescribedGroup> {
+  const { groups } = kafka.admin()
+  return await withGroupSuggestions(kafka, groupId, async () => {
+    const description = (await groups.describe(groupId))[0]!
+    return { description, partitions: await measureLag(groups, await groups.partitionsOf(description, {}), {}) }
+  })
+}
+
+type PartitionRow = Omit<MeasuredLag, 'member'> & {
   readonly memberId: string | null
   readonly clientId: string | null
   readonly host: string | null
 }
 
-function partitionRow({ member, ...rest }: PartitionLag): PartitionRow {
+function partitionRow({ member, ...rest }: MeasuredLag): PartitionRow {
   return {
     ...rest,
     memberId: member?.memberId ?? null,
@@ -135,12 +138,10 @@ interface LagOptions extends ClusterOptions, OutputOptions {
   readonly maxTimeLag?: string
 }
 
-interface GroupLag {
+interface GroupLag extends LagSummary {
   readonly group: string
   readonly state: string
   readonly topics: readonly string[]
-  readonly lag: number
-  readonly lagMs: number | null
 }
 
 /** Defines `ottla group lag` and its short form `ottla lag`. */
@@ -155,7 +156,7 @@ export function addLagCommand(command: Command): void {
     .action(async (groupIds: string[], options: LagOptions) => {
       const maxLagMs = options.maxTimeLag === undefined ? null : parseDurationMs(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
-        const { rows, failures, unknownAges } = await lagOfGroups(kafka, groupIds)
+        const { rows, failures, unknowns } = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
           GROUP: (row) => row.group,
           STATE: (row) => row.state,
@@ -163,6 +164,8 @@ export function addLagCommand(command: Command): void {
           LAG: (row) => row.lag,
           TIME_LAG: (row) => formatDuration(row.lagMs),
         })
+        const partial = rows.filter(({ isPartial }) => isPartial).map((row) => row.group)
+        if (partial.length > 0) printNote(`The lag is unknown in some partitions of ${partial.join(', ')}.`)
         if (maxLagMs === null) return throwIfIncomplete(failures)
         for (const failure of failures) printNote(failure)
         const names = rows.filter(({ lagMs }) => lagMs !== null && lagMs > maxLagMs).map((row) => row.group)
@@ -171,11 +174,7 @@ export function addLagCommand(command: Command): void {
           throw new CliError(message, { exitCode: UNHEALTHY_EXIT_CODE })
         }
         if (failures.length > 0) throw new CliError('cannot check the time lag, because some partitions failed')
-        if (unknownAges.length > 0) {
-          throw new CliError(
-            `the time lag of ${unknownAges[0]!} is unknown. It requires READ on the topic, and a record timestamp that is not in the future`,
-          )
-        }
+        if (unknowns.length > 0) throw new CliError(unknowns[0]!)
       })
     })
 }
@@ -184,8 +183,8 @@ interface LagReport {
   readonly rows: readonly GroupLag[]
   /** A message for each partition that is missing from its group's totals. */
   readonly failures: readonly string[]
-  /** The groups and partitions with unread records of unknown age. */
-  readonly unknownAges: readonly string[]
+  /** A message for each other partition whose time lag is unknown. */
+  readonly unknowns: readonly string[]
 }
 
 async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<LagReport> {
@@ -193,30 +192,24 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
   const listed =
     requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)
   const failures: string[] = []
-  const unknownAges: string[] = []
+  const unknowns: string[] = []
   const rows = await Promise.all(
-    listed.map(async (groupId) =>
-      withGroupSuggestions(kafka, groupId, async () => {
-        const [[description], { succeeded: partitions, failed }] = await Promise.all([
-          groups.describe(groupId),
-          partial(groups.lag(groupId, { time: true })),
-        ])
-        for (const [name, { message }] of failed) failures.push(`The lag of ${groupId} omits ${name}: ${message}`)
-        for (const { topic, partition, lagMs } of partitions) {
-          if (lagMs === null) unknownAges.push(`${groupId} in ${topic}-${partition}`)
-        }
-        const times = partitions.flatMap(({ lagMs }) => (lagMs === null ? [] : [lagMs]))
-        return {
-          group: groupId,
-          state: description!.state,
-          topics: [...new Set(partitions.map((partition) => partition.topic))],
-          lag: partitions.reduce((sum, partition) => sum + partition.lag, 0),
-          lagMs: times.length === 0 ? null : maxOf(times),
-        }
-      }),
-    ),
+    listed.map(async (groupId) => {
+      const { description, partitions } = await describeWithLag(kafka, groupId)
+      for (const { topic, partition, lag, lagMs, error } of partitions) {
+        const name = `${topic}-${partition}`
+        const reason =
+          lag === null
+            ? 'The group has no committed offset there'
+            : 'It requires READ on the topic, and a record timestamp that is not in the future'
+        if (error !== null) failures.push(`The lag of ${groupId} omits ${name}: ${error}`)
+        else if (lagMs === null) unknowns.push(`the time lag of ${groupId} in ${name} is unknown. ${reason}`)
+      }
+      const topics = [...new Set(partitions.map(({ topic }) => topic))]
+      return { group: groupId, state: description.state, topics, ...summarizeLag(partitions) }
+    }),
   )
-  return { rows, failures, unknownAges }
+  return { rows, failures, unknowns }
 }
 
 /** Groups that only store offsets have no protocol type. Workers of Kafka Connect commit no offsets. */

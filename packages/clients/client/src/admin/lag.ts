@@ -36,12 +36,15 @@ export interface PartitionLag extends TopicPartition {
   readonly start: number
   /** The high watermark, as in Kafka's tools. Records that an open transaction holds back therefore count as lag. */
   readonly end: number
-  /** The number of records after the committed offset. If `committed` is null, all records of the partition count. */
+  /**
+   * The number of records after the committed offset. If `committed` is null, the lag is unknown, and this is its upper
+   * bound: all records of the partition.
+   */
   readonly lag: number
   /**
    * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request
-   * it, if the user may not read the topic, or if the record's timestamp is missing or more than 15 s in the future.
-   * In a compressed batch that grows beyond 1 MiB, the first record of the batch counts.
+   * it, if the lag is unknown, if the user may not read the topic, or if the record's timestamp is missing or more than
+   * 15 s in the future. In a compressed batch that grows beyond 1 MiB, the first record of the batch counts.
    */
   readonly lagMs: number | null
   /** The member that currently reads the partition. null for share groups, because several members can read it. */
@@ -145,6 +148,8 @@ export async function fetchLags(
       const lag = lagOf(row, startOf.get(name)!, endOf.get(name)!)
       if (!time) return lag
       if (lag.lag === 0) return { ...lag, lagMs: 0 }
+      // The consumer may have started at the end, or may never commit this partition.
+      if (lag.committed === null) return lag
       try {
         let offset = lag.end - lag.lag
         let next = await cachedTimestampAt(engine, row, offset, options, cache)

@@ -1,6 +1,8 @@
 /** Draws consumer lag as a bar that ends at "now", on a logarithmic time scale. */
 import type { VNode } from 'preact'
+import type { GroupRow } from '../../src/api-types.ts'
 import { formatDuration, formatExactDuration } from '../format.ts'
+import { Count } from './amount.tsx'
 
 const SCALE_MAX_SECONDS = 400
 /** The default time lag at which a group counts as late. */
@@ -39,5 +41,15 @@ export function TimeLag({ ms, lateMs = DEFAULT_LAG_THRESHOLD_MS }: LagProps): VN
     <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={formatExactDuration(ms)}>
       {formatDuration(ms)}
     </span>
+  )
+}
+
+/** A group's lag in records, marked if it is only a lower bound. */
+export function RecordLag({ of: { unread, isPartial } }: { readonly of: GroupRow }): VNode {
+  return (
+    <>
+      {isPartial && unread !== null && '≥ '}
+      <Count of={unread} />
+    </>
   )
 }

@@ -8,6 +8,7 @@ const GROUP_BADGES: Readonly<Record<GroupStatus, readonly [string, string]>> = {
   stopped: ['warn', 'Stopped'],
   'no members': ['idle', 'No members'],
   rebalancing: ['ok', 'Rebalancing'],
+  'no commits': ['idle', 'No commits yet'],
   unknown: ['idle', 'Unknown'],
 }
 

@@ -34,16 +34,20 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
     id: 'state',
     head: 'State',
     kind: 'state',
-    cell: ({ kind, until }) =>
-      until === null ? <span class={`is ${severityClass(kind)}`}>Active</span> : <span class="is ok">Resolved</span>,
+    cell: ({ kind, until, isUnknown }) =>
+      until === null ? (
+        <span class={`is ${severityClass(kind)}`}>{isUnknown ? 'Unknown' : 'Active'}</span>
+      ) : (
+        <span class="is ok">Resolved</span>
+      ),
   },
   {
     id: 'text',
     head: 'Problem',
     kind: 'text',
-    cell: ({ kind, subject, text }) => (
+    cell: ({ kind, subject, text, isUnknown }) => (
       <a class="name" href={problemHref(kind, subject)} title={text}>
-        {text}
+        {isUnknown ? `Last seen: ${text}` : text}
       </a>
     ),
   },
@@ -68,11 +72,11 @@ const ruleColumns: readonly Column<AlertRule>[] = [
     id: 'state',
     head: 'State',
     kind: 'state',
-    cell: ({ kind, active }) =>
+    cell: ({ kind, active, isUnknown }) =>
       active > 0 ? (
         <span class={`is ${severityClass(kind)}`}>{formatCount(active)} active</span>
       ) : (
-        <span class="is ok">OK</span>
+        <span class={`is ${isUnknown ? 'idle' : 'ok'}`}>{isUnknown ? 'Unknown' : 'OK'}</span>
       ),
   },
   {

@@ -1,9 +1,8 @@
 import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
 import { encodeGroupSegment } from '../../src/http/group-path.ts'
-import { Count } from '../components/amount.tsx'
 import { FilterInput, pageFilter } from '../components/filter.tsx'
-import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Axis, LagBar, RecordLag, TimeLag } from '../components/lag.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { SelectionBar, useSelection } from '../components/selection.tsx'
 import { GroupState } from '../components/status.tsx'
@@ -61,7 +60,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     head: 'Lag',
     kind: 'n wide',
     sortKey: ({ unread }) => (unread === null ? null : Number(unread)),
-    cell: ({ unread }) => <Count of={unread} />,
+    cell: (group) => <RecordLag of={group} />,
   },
   {
     id: 'behind',

@@ -2,15 +2,14 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
 import { encodeGroupSegment } from '../../src/http/group-path.ts'
-import { Count } from '../components/amount.tsx'
 import { Duration } from '../components/duration.tsx'
-import { Axis, LagBar, TimeLag } from '../components/lag.tsx'
+import { Axis, LagBar, RecordLag, TimeLag } from '../components/lag.tsx'
 import { Loading } from '../components/loading.tsx'
 import { NoVisibleTopics } from '../components/no-access.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { type Column, Table } from '../components/table.tsx'
 import { formatCount, plural, timeOfDay } from '../format.ts'
-import { denialReason, mayHideTopics, overview } from '../state/overview.ts'
+import { denialReason, mayHideTopics, outageText, overview } from '../state/overview.ts'
 import { DemoRunningBanner, OfferDemo } from './demo.tsx'
 import { GettingStarted } from './getting-started.tsx'
 import { LoadTiles } from './load.tsx'
@@ -58,12 +57,13 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
 /** Summarizes the cluster's health in one sentence. */
 function HealthSummary({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Checking the cluster …</h1>
-  const { brokers, topics, problems, unchecked, outage } = data
+  const { brokers, topics, problems, unchecked } = data
+  const outage = outageText()
   const hasHiddenTopics = mayHideTopics()
   if (outage !== null) {
     return (
       <h1 class="sentence">
-        <span class="bad-text">No broker has responded since {timeOfDay(outage.since)}.</span>
+        <span class="bad-text">{outage}</span>
         <br />
         The data below is out of date.
       </h1>
@@ -206,7 +206,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'records',
     head: 'Lag',
     kind: 'n soft wide',
-    cell: ({ unread }) => <Count of={unread} />,
+    cell: (group) => <RecordLag of={group} />,
   },
 ]
 

@@ -148,8 +148,8 @@ function NavBadge({ path }: { readonly path: string }): VNode | null {
     const down = data.problems.filter(({ kind }) => kind === 'broker').length
     return down > 0 ? <span class="bad-text">{down} down</span> : <span class="dim">{formatCount(data.brokers)}</span>
   }
-  if (path === '/alerts' && data.problems.length > 0) {
-    return <span class="warn-text">{formatCount(data.problems.length)}</span>
+  if (path === '/alerts' && data.activeAlerts > 0) {
+    return <span class="warn-text">{formatCount(data.activeAlerts)}</span>
   }
   if (path !== '/groups') return null
   const behind = data.problems.filter(({ kind }) => kind === 'behind' || kind === 'stopped').length

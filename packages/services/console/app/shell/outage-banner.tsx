@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
-import { timeOfDay } from '../format.ts'
-import { overview } from '../state/overview.ts'
+import { outageText, overview } from '../state/overview.ts'
 
 /** Warns that the page is stale or incomplete because brokers are unresponsive. */
 export function OutageBanner(): VNode | null {
-  const { outage = null, silent = [], hasAllGroups } = overview.value.data ?? {}
+  const outage = outageText()
+  const { silent = [], hasAllGroups } = overview.value.data ?? {}
   if (outage === null && silent.length === 0) return null
   const ids = silent.join(', ')
   const groups = hasAllGroups === false ? 'Groups may be missing.' : 'Consumer lag may be unknown.'
@@ -13,7 +13,7 @@ export function OutageBanner(): VNode | null {
       <span class="is bad">No response</span>
       <p>
         {outage !== null
-          ? `No broker has responded since ${timeOfDay(outage.since)}. The data on this page is out of date.`
+          ? `${outage} The data on this page is out of date.`
           : silent.length === 1
             ? `Broker ${ids} is not responding. Totals exclude its partitions. ${groups}`
             : `Brokers ${ids} are not responding. Totals exclude their partitions. ${groups}`}

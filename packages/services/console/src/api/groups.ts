@@ -261,8 +261,8 @@ function groupPage(
       topic: partition.topic,
       partition: partition.partition,
       committed: partition.committed === null ? null : String(partition.committed),
-      end: String(partition.end),
-      unread: String(partition.lag),
+      end: partition.end?.toString() ?? null,
+      unread: partition.lag?.toString() ?? null,
       lagMs: partition.lagMs,
       inFlight:
         share?.inFlight == null ? null : sum(deliveriesOf(share.inFlight, partition).map(({ acquired }) => acquired)),

@@ -1,7 +1,6 @@
 import type { Overview, Problem } from '../api-types.ts'
-import { mayBeStalled } from '../watch/group-status.ts'
-import { describeUnchecked, detectProblems } from '../watch/problems.ts'
-import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, hasUnknownLag, knownBrokers } from '../watch/snapshot.ts'
+import { describeUnchecked } from '../watch/alerts.ts'
+import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, knownBrokers } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
 import { groupRows } from './rows.ts'
 
@@ -17,6 +16,9 @@ export function buildOverview(
   const { history, events, outage } = watcher
   const { cluster, groups, time } = snapshot
   const topics = Array.from(snapshot.topics.values(), ({ info }) => info).filter(({ isInternal }) => !isInternal)
+  const problems = watcher.problems.flatMap(({ kind, isBad, subject, text, since, state }): Problem[] =>
+    kind === 'outage' || state !== 'present' ? [] : [{ kind, isBad, subject, text, since }],
+  )
   return {
     time,
     clusterId: cluster.clusterId,
@@ -26,11 +28,12 @@ export function buildOverview(
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
     hasAllGroups: snapshot.hasAllGroups,
-    hasUnknownLag: hasUnknownLag(snapshot) || [...groups.values()].some((group) => mayBeStalled(group, history)),
+    hasUnknownLag: watcher.unchecked.some(({ kinds }) => kinds.includes('behind')),
     hasHiddenTopics: watcher.visibility.hasHiddenTopics,
     isClusterDenied: [...snapshot.storage.failures.values()].includes(CLUSTER_DENIED_TEXT),
-    problems: [...connectors, ...detectProblems(snapshot, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
-    unchecked: describeUnchecked(snapshot, watcher),
+    problems: [...connectors, ...problems].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
+    unchecked: describeUnchecked(watcher),
+    activeAlerts: watcher.problems.filter(({ state }) => state !== 'superseded').length,
     readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {

@@ -2,7 +2,15 @@
 
 import { maxOf } from '@ottla/base/arrays'
 import type { GroupRow, TopicRow } from '../api-types.ts'
-import { activityOf, groupTrend, lagThresholdMs, statusOf, timeLagOf, totalLag } from '../watch/group-status.ts'
+import {
+  activityOf,
+  groupTrend,
+  hasPartialLag,
+  lagThresholdMs,
+  statusOf,
+  timeLagOf,
+  totalLag,
+} from '../watch/group-status.ts'
 import type { ClusterSnapshot, GroupState, TopicState } from '../watch/snapshot.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
@@ -115,6 +123,7 @@ export function groupRow(group: GroupState, { time }: ClusterSnapshot, watcher: 
     topics,
     unread: unread === null ? null : String(unread),
     lagMs: timeLagOf(group),
+    isPartial: hasPartialLag(group),
     lateMs: lagThresholdMs(group),
     trend,
     recent: history.levels(`behind ${id}`, time),

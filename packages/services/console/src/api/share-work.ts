@@ -6,6 +6,7 @@ import { sum } from '../watch/watcher.ts'
 /** The lag can be seconds older than `inFlight`, so this adds the in-flight records that it misses. */
 export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlight[]): GroupState {
   const lag = group.lag?.map((partition) => {
+    if (partition.lag === null || partition.end === null) return partition
     const open = sum(deliveriesOf(inFlight, partition).map(({ acquired, waiting }) => acquired + waiting))
     return open <= partition.lag ? partition : { ...partition, lag: open, end: partition.end + open - partition.lag }
   })

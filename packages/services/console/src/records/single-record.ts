@@ -62,8 +62,8 @@ function readersOf({ groups }: ClusterSnapshot, { topic, partition, offset }: Re
   const readers: RecordReader[] = []
   for (const { groupId, lag } of groups.values()) {
     const read = lag?.find((entry) => entry.topic === topic && entry.partition === partition)
-    if (read === undefined) continue
-    const next = read.committed ?? read.start
+    const next = read?.committed ?? null
+    if (next === null) continue
     readers.push({ group: groupId, before: next > offset ? null : String(offset - next) })
   }
   return readers

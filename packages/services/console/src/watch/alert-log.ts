@@ -1,7 +1,6 @@
 /** The alerts that `ottla watch` would have sent since monitoring began, for several values of `--after`. */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
 import { AlertDebouncer, type Finding, findingsOf } from './alerts.ts'
-import { isInconclusive, type ProblemId } from './inconclusive.ts'
 import { PROBLEM_CONDITIONS } from './problems.ts'
 import type { Watcher } from './watcher.ts'
 
@@ -11,24 +10,24 @@ const MAX_RESOLVED = 200
 export class AlertLog {
   readonly #logs = new Map(ALERT_DELAYS_MS.map((ms) => [ms, new SettledAlerts(ms)]))
   #since: number | null = null
+  #unchecked: readonly AlertKind[] = []
 
   /** Call this after each poll. */
   update(watcher: Watcher, now: number): void {
     this.#since ??= now
-    const findings = findingsOf(watcher, now)
-    const mayPersist = (problem: ProblemId): boolean => isInconclusive(problem, findings, watcher)
-    for (const log of this.#logs.values()) log.update(findings, now, mayPersist)
+    this.#unchecked = watcher.unchecked.flatMap(({ kinds }) => kinds)
+    const findings = findingsOf(watcher)
+    for (const log of this.#logs.values()) log.update(findings, now)
   }
 
   /** `afterMs` is one of `ALERT_DELAYS_MS`. */
   list(afterMs: number, now: number): AlertList {
-    return { time: now, since: this.#since ?? now, afterMs, ...this.#logs.get(afterMs)!.list() }
+    return { time: now, since: this.#since ?? now, afterMs, ...this.#logs.get(afterMs)!.list(this.#unchecked) }
   }
 }
 
 export class SettledAlerts {
   readonly #changes: AlertDebouncer
-  readonly #active = new Map<string, { row: AlertRow; lastSeen: number }>()
   /** Newest first. */
   readonly #resolved: AlertRow[] = []
   readonly #fired = new Map<AlertKind, number>()
@@ -37,40 +36,27 @@ export class SettledAlerts {
     this.#changes = new AlertDebouncer(afterMs)
   }
 
-  update(findings: readonly Finding[], now: number, mayPersist: (problem: ProblemId) => boolean): void {
-    for (const { isOver, ...alert } of this.#changes.after(findings, now, mayPersist)) {
-      if (isOver) {
-        this.#resolved.unshift({ ...alert, until: this.#active.get(keyOf(alert))!.lastSeen })
-        this.#active.delete(keyOf(alert))
-      } else {
-        this.#active.set(keyOf(alert), { row: { ...alert, until: null }, lastSeen: now })
-        this.#fired.set(alert.kind, (this.#fired.get(alert.kind) ?? 0) + 1)
-      }
+  update(findings: readonly Finding[], now: number): void {
+    for (const alert of this.#changes.after(findings, now)) {
+      if (alert.isOver) this.#resolved.unshift(rowOf(alert, alert.lastSeen))
+      else this.#fired.set(alert.kind, (this.#fired.get(alert.kind) ?? 0) + 1)
     }
     this.#resolved.splice(MAX_RESOLVED)
-    // The numbers in the text change while the problem lasts.
-    for (const found of findings) {
-      const row = this.#active.get(keyOf(found))?.row
-      if (row !== undefined) this.#active.set(keyOf(found), { row: { ...row, text: found.text }, lastSeen: now })
-    }
   }
 
-  list(): Pick<AlertList, 'rules' | 'alerts'> {
-    const active = Array.from(this.#active.values(), ({ row }) => row).reverse()
-    const conditions = Object.entries({ outage: 'No broker is responding', ...PROBLEM_CONDITIONS }) as [
-      AlertKind,
-      string,
-    ][]
-    const rules = conditions.map(([kind, condition]) => ({
+  list(unchecked: readonly AlertKind[]): Pick<AlertList, 'rules' | 'alerts'> {
+    const active = this.#changes.active.filter(({ state }) => state !== 'superseded').reverse()
+    const rules = (Object.entries(PROBLEM_CONDITIONS) as [AlertKind, string][]).map(([kind, condition]) => ({
       kind,
       condition,
       active: active.filter((row) => row.kind === kind).length,
       fired: this.#fired.get(kind) ?? 0,
+      isUnknown: unchecked.includes(kind),
     }))
-    return { rules, alerts: [...active, ...this.#resolved] }
+    return { rules, alerts: [...active.map((alert) => rowOf(alert, null)), ...this.#resolved] }
   }
 }
 
-function keyOf({ kind, subject }: Finding): string {
-  return `${kind} ${subject}`
+function rowOf({ kind, subject, text, since, state }: Finding, until: number | null): AlertRow {
+  return { kind, subject, text, since, until, isUnknown: until === null && state === 'unknown' }
 }

@@ -1,8 +1,8 @@
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { Alerts } from './alerts.ts'
-import { isInconclusive } from './inconclusive.ts'
-import { detectProblems } from './problems.ts'
+import { activeProblems, problem } from './checks.ts'
+import { runChecks } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 const POLL_INTERVAL_MS = 5000
@@ -131,21 +131,18 @@ it('cannot rule out a superseded problem, or a full disk on a broker that is dow
   const watcher = new Watcher(cluster.client(), clock)
   onTestFinished(() => watcher.close())
   await clock.drive(watcher.latest())
-  const findings = [
-    { kind: 'stopped', subject: 'billing' },
-    { kind: 'mirror-contact', subject: 'dr' },
-  ] as const
-  const problems = [
-    { kind: 'behind', subject: 'billing' },
-    { kind: 'behind', subject: 'shipping' },
-    { kind: 'mirror-lag', subject: 'dr' },
-    { kind: 'disk', subject: '' },
-  ] as const
-  const check = () => problems.map((problem) => isInconclusive(problem, findings, watcher))
-  expect(check()).toEqual([true, false, true, false])
+  const found = (kind: 'behind' | 'stopped' | 'disk', subject: string) =>
+    problem({ kind, subject, isBad: false, text: '' })
+  const before = activeProblems([], [found('behind', 'billing'), found('behind', 'shipping'), found('disk', '')], 0)
+  const stopped = { ...found('stopped', 'billing'), supersedes: ['behind'] } as const
+  const check = () =>
+    activeProblems(before, [...runChecks(watcher.snapshot, watcher), stopped], 1)
+      .filter(({ since }) => since === 0)
+      .map(({ kind, state }) => `${kind} ${state}`)
+  expect(check()).toEqual(['behind superseded'])
   await cluster.stop(3)
   await clock.drive(watcher.refresh())
-  expect(check()).toEqual([true, false, true, true])
+  expect(check()).toEqual(['behind superseded', 'disk unknown'])
 })
 
 it('resolves the alert of a deleted group although an unrelated broker is down', async () => {
@@ -165,6 +162,8 @@ it('reports a dead broker in a cluster that omits fenced brokers, as Kafka 3 doe
   onTestFinished(() => watcher.close())
   const snapshot = await clock.drive(watcher.latest())
   const brokers = snapshot.cluster.brokers.filter(({ isFenced }) => !isFenced)
-  const problems = detectProblems({ ...snapshot, cluster: { ...snapshot.cluster, brokers } }, watcher)
-  expect(problems.filter(({ kind }) => kind === 'broker')).toMatchObject([{ subject: '3' }])
+  const results = runChecks({ ...snapshot, cluster: { ...snapshot.cluster, brokers } }, watcher)
+  expect(results.filter((result) => result.status === 'problem' && result.kind === 'broker')).toMatchObject([
+    { subject: '3' },
+  ])
 })

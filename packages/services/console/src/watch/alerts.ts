@@ -2,8 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AlertKind } from '../operation-types.ts'
-import { isInconclusive, type ProblemId } from './inconclusive.ts'
-import { type ClusterProblem, describeUnchecked, detectProblems } from './problems.ts'
+import { type ActiveProblem, problemKey } from './checks.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
@@ -18,15 +17,16 @@ export interface Alert {
   readonly text: string
 }
 
-export type Finding = Omit<Alert, 'isOver'>
+export type Finding = Omit<Alert, 'isOver'> & Pick<ActiveProblem, 'state'>
 
-interface TrackedProblem extends Finding {
-  /** When the problem was last observed. */
-  lastSeen: number
+export interface TrackedProblem extends Finding {
+  /** The last poll that did not rule the problem out. */
+  readonly lastSeen: number
   isReported: boolean
 }
 
-const SUBJECT_PREFIXES: Readonly<Record<ClusterProblem['kind'], string>> = {
+const SUBJECT_PREFIXES: Readonly<Record<AlertKind, string>> = {
+  outage: '',
   broker: 'Broker ',
   offline: 'Topic ',
   replicas: 'Topic ',
@@ -64,15 +64,13 @@ export class Alerts {
   /** Polls the cluster, and returns the alerts that have fired or resolved since the last poll. */
   async poll(): Promise<Alert[]> {
     await this.#watcher.refresh()
-    const now = this.#clock.now()
-    const findings = findingsOf(this.#watcher, now)
-    return this.#changes.after(findings, now, (problem) => isInconclusive(problem, findings, this.#watcher))
+    const changes = this.#changes.after(findingsOf(this.#watcher), this.#clock.now())
+    return changes.map(({ kind, subject, since, text, isOver }) => ({ kind, subject, since, text, isOver }))
   }
 
   /** The checks that could not run in the last poll. They raise no alerts. */
   get unchecked(): string[] {
-    const { snapshot } = this.#watcher
-    return snapshot === null ? [] : describeUnchecked(snapshot, this.#watcher)
+    return this.#watcher.outage === null ? describeUnchecked(this.#watcher) : []
   }
 
   close(): void {
@@ -80,54 +78,49 @@ export class Alerts {
   }
 }
 
-/** The problems found by the latest poll. */
-export function findingsOf(watcher: Watcher, now: number): Finding[] {
-  const { outage, snapshot } = watcher
-  if (outage !== null) {
-    return [{ kind: 'outage', subject: '', since: outage.since, text: `No broker is responding: ${outage.message}` }]
-  }
-  return detectProblems(snapshot!, watcher).map(({ kind, subject, since, text }) => ({
-    kind,
-    subject,
-    since: since ?? now,
-    text: `${SUBJECT_PREFIXES[kind]}${subject} ${text}`.trim(),
-  }))
+export function describeUnchecked({ unchecked }: Watcher): string[] {
+  return [...new Set(unchecked.map(({ text }) => text))]
+}
+
+/** The problems that are active after the latest poll. */
+export function findingsOf({ problems }: Watcher): Finding[] {
+  return problems.map(({ kind, subject, since, text, state }) => {
+    return { kind, subject, since, state, text: `${SUBJECT_PREFIXES[kind]}${subject} ${text}`.trim() }
+  })
 }
 
 /** Debounces problems into alerts. */
 export class AlertDebouncer {
   readonly #settleMs: number
-  readonly #trackedProblems = new Map<string, TrackedProblem>()
+  readonly #tracked = new Map<string, TrackedProblem>()
 
   constructor(settleMs: number) {
     this.#settleMs = settleMs
   }
 
-  /** Returns the alerts that these findings fire or resolve. An absent problem remains while it `mayPersist`. */
-  after(findings: readonly Finding[], now: number, mayPersist: (problem: ProblemId) => boolean): Alert[] {
-    for (const found of findings) this.#observe(found, now)
-    return [...this.#changes(now, mayPersist)]
+  /** The alerts that have fired and not resolved, oldest first. */
+  get active(): TrackedProblem[] {
+    return [...this.#tracked.values()].filter(({ isReported }) => isReported)
   }
 
-  #observe(found: Finding, now: number): void {
-    const key = `${found.kind} ${found.subject}`
-    const { since, isReported } = this.#trackedProblems.get(key) ?? { since: found.since, isReported: false }
-    this.#trackedProblems.set(key, { ...found, since, isReported, lastSeen: now })
-  }
-
-  *#changes(now: number, mayPersist: (problem: ProblemId) => boolean): Generator<Alert> {
-    for (const [key, known] of this.#trackedProblems) {
-      const { lastSeen, isReported, ...alert } = known
-      if (lastSeen === now) {
-        if (isReported || now - known.since < this.#settleMs) continue
+  /** Returns the alerts that these findings fire or resolve. */
+  after(findings: readonly Finding[], now: number): (Alert & TrackedProblem)[] {
+    const current = new Map(findings.map((found) => [problemKey(found), found]))
+    for (const [key, found] of current) {
+      const { since, isReported } = this.#tracked.get(key) ?? { since: found.since, isReported: false }
+      this.#tracked.set(key, { ...found, since, isReported, lastSeen: now })
+    }
+    const changes = []
+    for (const [key, known] of this.#tracked) {
+      if (current.has(key)) {
+        if (known.isReported || known.state !== 'present' || now - known.since < this.#settleMs) continue
         known.isReported = true
-        yield { ...alert, isOver: false }
-      } else if (mayPersist(alert)) {
-        known.lastSeen = Math.max(lastSeen, now - 1)
-      } else if (now - lastSeen >= this.#settleMs || !isReported) {
-        this.#trackedProblems.delete(key)
-        if (isReported) yield { ...alert, isOver: true }
+        changes.push({ ...known, isOver: false })
+      } else if (now - known.lastSeen >= this.#settleMs || !known.isReported) {
+        this.#tracked.delete(key)
+        if (known.isReported) changes.push({ ...known, isOver: true })
       }
     }
+    return changes
   }
 }

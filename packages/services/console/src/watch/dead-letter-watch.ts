@@ -4,7 +4,8 @@ import { isRedriveHelper } from '@ottla/base/system-topics'
 import type { Kafka, OffsetRange } from '@ottla/client'
 import { isDeadLetterTopic, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import { beginsWithDeadLetter, countWaiting, Ledger } from '@ottla/client/internal'
-import { type ClusterSnapshot, POLL_OPTIONS, type TopicState } from './snapshot.ts'
+import { type CheckResult, OK, problem, unknownFor } from './checks.ts'
+import { type ClusterSnapshot, lacksOffsets, POLL_OPTIONS, type TopicState } from './snapshot.ts'
 
 /** Topics without a dead letter name are sampled once each, this many per poll. */
 const SAMPLES_PER_POLL = 20
@@ -14,16 +15,25 @@ export class DeadLetterWatch {
   /** By topic id: whether its records are dead letters. */
   readonly #sampled = new Map<string, boolean>()
   /** By topic id. `offsets` are those of the topic and of its ledger when the records were counted. */
-  readonly #counts = new Map<string, { readonly offsets: string; readonly waiting: number }>()
+  readonly #counts = new Map<string, { readonly offsets: string; readonly waiting: number | null }>()
   #isBusy = false
 
   isDeadLetter({ info }: TopicState): boolean {
     return isDeadLetterTopic(info.name) || this.#sampled.get(info.id) === true
   }
 
-  /** 0 if it is unknown. */
-  waitingIn({ info }: TopicState): number {
-    return this.#counts.get(info.id)?.waiting ?? 0
+  check({ topics }: ClusterSnapshot): CheckResult[] {
+    const uncounted: string[] = []
+    const results = Array.from(topics.values(), (topic) => {
+      if (!this.isDeadLetter(topic)) return OK
+      const { id, name: subject } = topic.info
+      const count = this.#counts.get(id)?.waiting ?? null
+      if (count === null || lacksOffsets(topic)) uncounted.push(subject)
+      if (count === null || count === 0) return OK
+      const text = `has ${count} ${count === 1 ? 'dead letter' : 'dead letters'} awaiting redrive.`
+      return problem({ kind: 'failed-records', isBad: false, subject, text })
+    })
+    return [...results, unknownFor(['failed-records'], uncounted, 'the dead letters in % (no response, or no READ)')]
   }
 
   /** Never rejects. After a retriable error, the next poll retries. */
@@ -62,7 +72,7 @@ export class DeadLetterWatch {
     const ranges = rangesOf(topic)
     const offsets = JSON.stringify([ranges, snapshot.topics.get(ledgerTopicOf(name))?.ends.get(0)])
     if (this.#counts.get(id)?.offsets === offsets) return
-    let waiting = 0
+    let waiting: number | null = 0
     try {
       const ledger = new Ledger(engine, topic.info, CALL_OPTIONS)
       if (ranges.length > 0) await ledger.refresh()
@@ -70,7 +80,7 @@ export class DeadLetterWatch {
     } catch (error) {
       if (isRetriable(error)) return
       // This user may not read the topic or its ledger.
-      waiting = 0
+      waiting = null
     }
     this.#counts.set(id, { offsets, waiting })
   }

@@ -13,6 +13,8 @@ it('counts the lag of a topic that the user may describe but not read, and does 
   expect(groups).toMatchObject([{ unread: '1', lagMs: null }])
   expect((await (await fetch(`${url}/api/overview`)).json()) as Overview).toMatchObject({
     hasUnknownLag: true,
-    unchecked: expect.arrayContaining([expect.stringContaining('whether 1 group with unread records')]) as string[],
+    unchecked: expect.arrayContaining([
+      expect.stringContaining('the age of the unread records of billing'),
+    ]) as string[],
   })
 })

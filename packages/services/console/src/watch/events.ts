@@ -1,7 +1,7 @@
 /** Derives events from two consecutive snapshots. */
 import type { ClusterEvent } from '../api-types.ts'
 import { lagThresholdMs, timeLagOf } from './group-status.ts'
-import type { ClusterSnapshot, GroupState } from './snapshot.ts'
+import { type ClusterSnapshot, type GroupState, lacksResponse } from './snapshot.ts'
 
 type AddEvent = (kind: ClusterEvent['kind'], subject: string, text: string) => void
 
@@ -66,7 +66,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old === undefined) return count === 0 ? 'appeared' : `started with ${members}`
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
-  if (old.lag === null || group.lag === null) return null
+  if (lacksResponse(old) || lacksResponse(group)) return null
   const [wasLate, isLate] = [old, group].map((state) => (timeLagOf(state) ?? 0) >= lagThresholdMs(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null

@@ -1,6 +1,6 @@
 /** Classifies the health of a group. */
 
-import { maxOf } from '@ottla/base/arrays'
+import { summarizeLag } from '@ottla/client/internal'
 import type { GroupStatus } from '../api-types.ts'
 import type { History } from './history.ts'
 import type { GroupState } from './snapshot.ts'
@@ -15,23 +15,23 @@ export function lagThresholdMs({ groupId, type, assignor }: Pick<GroupState, 'gr
   return groupId.startsWith('connect-') ? MIN_LAG_THRESHOLD_MS + 60_000 : MIN_LAG_THRESHOLD_MS
 }
 
-/** The group's lag, in records. null if unknown. */
+/** The group's lag, in records. null if unknown. A lower bound if only some partitions are known. */
 export function totalLag({ lag }: GroupState): number | null {
-  return lag === null ? null : lag.reduce((sum, partition) => sum + partition.lag, 0)
+  return lag && summarizeLag(lag).lag
 }
 
-/** The age of the oldest unread record. null if it is unknown. */
+/** The age of the oldest unread record, with the same limits. */
 export function timeLagOf({ lag }: GroupState): number | null {
-  if (lag === null || lag.length === 0) return null
-  // A partition without lag says nothing about the age of the others' records.
-  const lagging = lag.filter((partition) => partition.lag > 0)
-  const ages = lagging.map((partition) => partition.lagMs).filter((age) => age !== null)
-  return lagging.length > 0 && ages.length === 0 ? null : Math.max(0, maxOf(ages))
+  return lag && summarizeLag(lag).lagMs
+}
+
+export function hasPartialLag({ lag }: GroupState): boolean {
+  return lag === null || summarizeLag(lag).isPartial
 }
 
 /** True if the group has unread records of unknown age, and has not been seen to progress. */
-export function mayBeStalled({ groupId, lag }: GroupState, history: History): boolean {
-  return lag !== null && lag.some(({ lagMs }) => lagMs === null) && history.growth(`read ${groupId}`) === 0
+export function mayBeStalled({ lag }: GroupState, isCommitting: boolean): boolean {
+  return !isCommitting && lag?.some((partition) => partition.lag !== null && partition.lagMs === null) === true
 }
 
 export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {
@@ -54,17 +54,22 @@ export function statusOf(group: GroupState, { hadMembers, isCommitting, isLagGro
   if (group.lag === null) return 'unknown'
   const isLate = (thresholdMs: number): boolean => {
     const lagMs = timeLagOf(group)
-    return lagMs === null ? isLagGrowing : lagMs >= thresholdMs
+    return lagMs === null ? isLagGrowing && totalLag(group) !== null : lagMs >= thresholdMs
   }
+  // The known partitions can prove a problem, but only all of them can prove that there is none.
+  const isUncertain = hasPartialLag(group) || mayBeStalled(group, isCommitting)
   if (group.members.length > 0 || isRebalancing(group)) {
     // A group that never finishes rebalancing falls behind too.
     if (isLate(lagThresholdMs(group))) return 'behind'
-    return isRebalancing(group) ? 'rebalancing' : isLagGrowing ? 'not late yet' : 'keeps up'
+    if (isRebalancing(group)) return 'rebalancing'
+    if (isUncertain) return group.lag.every(({ committed }) => committed === null) ? 'no commits' : 'unknown'
+    return isLagGrowing ? 'not late yet' : 'keeps up'
   }
-  if (totalLag(group) === 0) return 'no members'
+  const otherwise = isUncertain ? 'unknown' : 'no members'
+  if ((totalLag(group) ?? 0) === 0) return otherwise
   if (hadMembers) return 'stopped'
-  if (isCommitting) return isLate(UNMANAGED_LAG_THRESHOLD_MS) ? 'behind' : 'no members'
-  return isLate(lagThresholdMs(group)) ? 'stopped' : 'no members'
+  if (isCommitting) return isLate(UNMANAGED_LAG_THRESHOLD_MS) ? 'behind' : otherwise
+  return isLate(lagThresholdMs(group)) ? 'stopped' : otherwise
 }
 
 export function groupTrend(group: GroupState, time: number, history: History): Trend {
@@ -80,10 +85,9 @@ export function activityOf(
   trend: Trend['direction'],
   { active, history }: { readonly active: ReadonlySet<string>; readonly history: History },
 ): GroupActivity {
-  const hadMembers = active.has(groupId)
   return {
-    hadMembers,
-    isCommitting: !hadMembers && history.growth(`read ${groupId}`) > 0,
+    hadMembers: active.has(groupId),
+    isCommitting: history.growth(`read ${groupId}`) > 0,
     isLagGrowing: trend === 'grows',
   }
 }

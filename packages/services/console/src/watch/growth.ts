@@ -32,7 +32,7 @@ export function progressSince(before: ClusterSnapshot | null, { groupId, lag }: 
   for (const { topic, partition, committed, end } of lag ?? []) {
     const then = old.get(`${topic} ${partition}`)
     const read = committed === null || then?.committed == null ? 0 : Math.max(0, committed - then.committed)
-    progress.written += Math.max(0, end - (then?.end ?? end))
+    progress.written += end === null ? 0 : Math.max(0, end - (then?.end ?? end))
     progress.read += read
     progress.readByTopic.set(topic, (progress.readByTopic.get(topic) ?? 0) + read)
   }

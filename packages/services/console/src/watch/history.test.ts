@@ -14,16 +14,6 @@ it('computes the rate of a counter, and null before its first sample', () => {
   expect(history.speed('other', 40_000)).toBeNull()
 })
 
-it('reports since when a value has exceeded a threshold', () => {
-  const history = new History()
-  for (const [time, value] of [1, 9, 2, 8, 9].entries()) {
-    history.begin(time)
-    history.set('behind', value)
-  }
-  expect(history.aboveSince('behind', 5)).toBe(3)
-  expect(history.aboveSince('behind', 10)).toBeNull()
-})
-
 it('discards samples beyond its capacity', () => {
   const history = new History()
   history.begin(0)

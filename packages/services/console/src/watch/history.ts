@@ -84,15 +84,6 @@ export class History {
     return values.length === 0 ? 0 : values.at(-1)! - values[0]!
   }
 
-  /** Since when the value has continuously been at least `limit`. null if it is lower now. */
-  aboveSince(name: string, limit: number): number | null {
-    let since: number | null = null
-    this.#forEachSample(name, (time, value) => {
-      since = value < limit ? null : (since ?? time)
-    })
-    return since
-  }
-
   /** A list of thousands of rows visits millions of samples, which is several times slower with a generator. */
   #forEachSample(name: string, visit: (time: number, value: number) => void): void {
     const values = this.#series.get(name)

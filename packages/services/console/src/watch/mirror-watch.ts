@@ -4,16 +4,16 @@ import { MIRROR_STATUS_TOPIC } from '@ottla/base/system-topics'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { Mirrors } from '@ottla/platform'
 import type { MirrorRow } from '../mirror-types.ts'
-import type { ClusterProblem } from './problems.ts'
-import { type ClusterSnapshot, POLL_OPTIONS } from './snapshot.ts'
+import { type CheckProblem, type CheckResult, problem, unknown } from './checks.ts'
+import { type ClusterSnapshot, checkFailureText, POLL_OPTIONS } from './snapshot.ts'
 
 export const MAX_MIRROR_LAG_MS = 60_000
 export const MIRROR_CONTACT_TIMEOUT_MS = 30_000
+const KINDS = ['mirror-failed', 'mirror-waiting', 'mirror-lag', 'mirror-contact'] as const
 const CALL_OPTIONS = { ...POLL_OPTIONS, lane: 'console-mirrors' }
 
 export class MirrorWatch {
-  /** The problems at the time of the last response. */
-  problems: readonly ClusterProblem[] = []
+  results: readonly CheckResult[] = []
   /** Reused across calls, because it tails the brokers' status reports. */
   readonly #mirrors: Mirrors
   /** The name of the mirror, for each topic that is read-only. */
@@ -54,31 +54,33 @@ export class MirrorWatch {
     }
   }
 
-  /** Never rejects. After a failure, the previous status remains. */
+  /** Never rejects. */
   async refresh({ topics, time }: ClusterSnapshot): Promise<void> {
     if (this.#isRefreshing) return
     this.#isRefreshing = true
     try {
       // Most clusters have no mirror, and most users may not see them. Each refusal would be in the audit log.
-      const mirrors = (topics.has(MIRROR_STATUS_TOPIC) ? await this.list() : null) ?? []
-      this.problems = mirrors.flatMap((mirror) => mirrorProblems(mirror, time))
+      const mirrors = topics.has(MIRROR_STATUS_TOPIC) ? await this.list() : []
+      this.results = mirrors?.flatMap((mirror) => mirrorProblems(mirror, time)) ?? [
+        unknown(KINDS, 'the mirrors (not authorized)'),
+      ]
       this.#byTopic = new Map(
-        mirrors.flatMap(({ name, partitions }) =>
+        mirrors?.flatMap(({ name, partitions }) =>
           partitions.filter(({ state }) => state !== 'stopped').map(({ topic }) => [topic, name]),
         ),
       )
-    } catch {
-      // The page of the mirrors shows the error.
+    } catch (error) {
+      this.results = [unknown(KINDS, `the mirrors (${checkFailureText(error)})`)]
     }
     this.#isRefreshing = false
   }
 }
 
-export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[] {
+export function mirrorProblems(mirror: MirrorRow, now: number): CheckProblem[] {
   const { name: subject, state, lastContactMs, partitions, problems } = mirror
-  const found: ClusterProblem[] = []
-  const add = (kind: ClusterProblem['kind'], text: string): void =>
-    void found.push({ kind, isBad: kind === 'mirror-failed', subject, text, since: null })
+  const found: CheckProblem[] = []
+  const add = (kind: CheckProblem['kind'], text: string, supersedes: CheckProblem['kind'][] = []): void =>
+    void found.push(problem({ kind, isBad: kind === 'mirror-failed', subject, text, supersedes }))
   const sentenceOf = (requested: 'failed' | 'waiting'): string | null => {
     const some = partitions.filter((partition) => partition.state === requested)
     if (some.length === 0) return null
@@ -95,6 +97,7 @@ export function mirrorProblems(mirror: MirrorRow, now: number): ClusterProblem[]
     add(
       'mirror-contact',
       `has received no response from ${mirror.from} for ${Math.round((now - lastContactMs) / 1000)} s.`,
+      ['mirror-waiting', 'mirror-lag'],
     )
     return found
   }

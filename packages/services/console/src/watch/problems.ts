@@ -1,33 +1,42 @@
-/** Detects cluster problems that need an operator's attention. */
-import { directoryProblems, type HealthProblem, type OutOfSyncReplicas, reportedLosses } from '@ottla/platform'
+/** Runs the checks for cluster problems that need an operator's attention. */
+import { GROUP_TOPIC } from '@ottla/base/system-topics'
+import { directoryProblems, type OutOfSyncReplicas, reportedLosses } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
-import type { Problem } from '../api-types.ts'
+import type { AlertKind } from '../operation-types.ts'
+import { type CheckResult, OK, problem, unknown, unknownFor } from './checks.ts'
 import {
   activityOf,
   groupTrend,
-  lagThresholdMs,
+  hasPartialLag,
   MIN_LAG_THRESHOLD_MS,
   mayBeStalled,
   statusOf,
   timeLagOf,
   totalLag,
 } from './group-status.ts'
-import { HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE, hotPartitionProblem } from './hot-partition.ts'
+import { checkHotPartitions, HOT_PARTITION_FACTOR, HOT_PARTITION_MIN_RATE } from './hot-partition.ts'
 import { MAX_MIRROR_LAG_MS, MIRROR_CONTACT_TIMEOUT_MS } from './mirror-watch.ts'
-import { type ClusterSnapshot, deadBrokers, type GroupState, outOfSyncReplicas, type TopicState } from './snapshot.ts'
+import { nodeProblem } from './quorum-watch.ts'
+import {
+  type ClusterSnapshot,
+  deadBrokers,
+  type GroupState,
+  knownBrokers,
+  lacksOffsets,
+  lacksResponse,
+  maxDiskUsage,
+  outOfSyncReplicas,
+  type TopicState,
+} from './snapshot.ts'
 import { STALLED_UPLOAD_MS } from './tier-watch.ts'
-import { maxDiskUsage, type Watcher } from './watcher.ts'
-
-/** A problem that is visible through the brokers. Connector problems come from a Connect worker. */
-export interface ClusterProblem extends Problem {
-  readonly kind: Exclude<Problem['kind'], 'connector'>
-}
+import type { Watcher } from './watcher.ts'
 
 const FULL_DISK_RATIO = 0.9
 const MAX_LISTED_LOSSES = 3
 
 /** The user-facing description of each rule below. */
-export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
+export const PROBLEM_CONDITIONS: Readonly<Record<AlertKind, string>> = {
+  outage: 'No broker is responding',
   broker: 'A broker is unresponsive or fenced',
   controller:
     'The quorum has no leader, a voter is missing, a controller is not a voter, or a broker cannot reach the quorum',
@@ -51,73 +60,53 @@ export const PROBLEM_CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>
   'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_TIMEOUT_MS / 1000} s`,
 }
 
-/** Most severe first. */
-export function detectProblems(snapshot: ClusterSnapshot, watcher: Watcher): ClusterProblem[] {
+export function runChecks(snapshot: ClusterSnapshot | null, watcher: Watcher): CheckResult[] {
+  if (watcher.outage !== null || snapshot === null) {
+    const text = `No broker is responding: ${watcher.outage?.message}`
+    return [
+      problem({ kind: 'outage', subject: '', isBad: true, text }),
+      unknown(Object.keys(PROBLEM_CONDITIONS) as AlertKind[], 'the cluster (no broker is responding)'),
+    ]
+  }
   const outOfSync = outOfSyncReplicas(snapshot)
-  const found = [
+  return [
     ...dataLossProblems(snapshot),
-    ...deadBrokers(snapshot).map(deadBrokerProblem),
-    ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) => silentBrokerProblem(id, since)),
-    ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
-    ...directoryProblems(snapshot.storage.directories).map((problem) => nodeProblem('directory', problem)),
-    ...Array.from(snapshot.topics.values(), (topic) => topicProblem(topic, outOfSync)).filter(
-      (problem) => problem !== null,
-    ),
+    ...checkBrokers(snapshot),
+    ...watcher.quorum.results,
+    ...Array.from(snapshot.topics.values(), (topic) => checkTopic(topic, outOfSync)),
+    ...checkStorage(snapshot),
+    ...checkGroups(snapshot, watcher),
+    ...watcher.deadLetters.check(snapshot),
+    ...watcher.tiers.check(snapshot),
+    ...watcher.transactions.check(snapshot),
+    ...checkHotPartitions(snapshot, watcher.partitionWrites),
+    ...watcher.mirrors.results,
+    watcher.visibility.check(),
+  ]
+}
+
+function checkStorage(snapshot: ClusterSnapshot): CheckResult[] {
+  const { storage, topics } = snapshot
+  const usage = maxDiskUsage(snapshot) ?? 0
+  const text = `A disk is ${Math.round(usage * 100)} % full. Brokers reject writes when no space is left.`
+  const results = [
+    ...directoryProblems(storage.directories).map((found) => nodeProblem('directory', found)),
     ...replicaProblems(snapshot, 'damage', 'damage'),
     ...replicaProblems(snapshot, 'tiering', 'tieringProblem'),
-    ...Array.from(snapshot.groups.values(), (group) => groupProblem(group, snapshot, watcher)).filter(
-      (problem) => problem !== null,
-    ),
-    ...Array.from(snapshot.topics.values(), (topic) => failedRecordsProblem(topic, watcher)).filter(
-      (problem) => problem !== null,
-    ),
-    ...[...snapshot.topics.values()].flatMap((topic) => watcher.tiers.problemOf(topic, snapshot) ?? []),
-    ...watcher.transactions.problems(snapshot),
-    ...[...snapshot.topics.values()].flatMap(
-      (topic) => hotPartitionProblem(topic, watcher.partitionWrites, snapshot.time) ?? [],
-    ),
-    ...watcher.mirrors.problems,
+    usage >= FULL_DISK_RATIO ? problem({ kind: 'disk', isBad: false, subject: '', text }) : OK,
   ]
-  const full = maxDiskUsage(snapshot)
-  if (full !== null && full >= FULL_DISK_RATIO) {
-    const text = `A disk is ${Math.round(full * 100)} % full. Brokers reject writes when no space is left.`
-    found.push({
-      kind: 'disk',
-      isBad: false,
-      subject: '',
-      text,
-      since: watcher.history.aboveSince('disk', FULL_DISK_RATIO),
-    })
-  }
-  return found.sort((a, b) => Number(b.isBad) - Number(a.isBad))
-}
-
-/** Describes the checks that could not run, each with its reason. */
-export function describeUnchecked({ storage, groups }: ClusterSnapshot, watcher: Watcher): string[] {
-  const { quorum, visibility } = watcher
-  const unchecked = quorum.failure === null ? [] : [`the controller quorum (${quorum.failure})`]
-  for (const [reason, ids] of Map.groupBy(storage.brokers, (id) => storage.failures.get(id))) {
+  const failureOf = (id: number) => (storage.brokers.includes(id) ? storage.failures.get(id) : 'no response')
+  for (const [reason, ids] of Map.groupBy(knownBrokers(snapshot), failureOf)) {
     if (reason === undefined) continue
-    const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
-    unchecked.push(`disks, replica damage and tiered storage on ${brokers} (${reason})`)
+    const what = `disks, replica damage and tiered storage on ${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')} (${reason})`
+    const isStoredThere = (name: string): boolean =>
+      topics.get(name)?.info.partitions.some(({ replicas }) => replicas.some((id) => ids.includes(id))) === true
+    results.push(unknown(['disk', 'directory'], what), unknown(['data-loss', 'damage', 'tiering'], what, isStoredThere))
   }
-  const unknown = [...groups.values()].filter(({ lag, topics }) => lag === null && topics.length > 0).length
-  if (unknown > 0) unchecked.push(`the lag of ${unknown} ${unknown === 1 ? 'group' : 'groups'} (no response)`)
-  const undecided = [...groups.values()].filter((group) => mayBeStalled(group, watcher.history)).length
-  if (undecided > 0) {
-    const subject = undecided === 1 ? '1 group with unread records is' : `${undecided} groups with unread records are`
-    unchecked.push(`whether ${subject} stalled (needs READ on the topics, and valid record timestamps)`)
-  }
-  if (visibility.failure !== null) unchecked.push(`whether ACLs hide any topics (${visibility.failure})`)
-  else if (visibility.hasHiddenTopics) unchecked.push('the topics that ACLs hide (needs DESCRIBE on all topics)')
-  return unchecked
+  return results
 }
 
-function nodeProblem(kind: 'controller' | 'directory', { subject, details }: HealthProblem): ClusterProblem {
-  return { kind, isBad: true, subject, text: `${details.replaceAll('`', '')}.`, since: null }
-}
-
-function dataLossProblems({ storage, topics }: ClusterSnapshot): ClusterProblem[] {
+function dataLossProblems({ storage, topics }: ClusterSnapshot): CheckResult[] {
   const affected = reportedLosses(storage.directories)
     .filter(({ topic }) => topics.has(topic))
     .sort((a, b) => a.partition - b.partition)
@@ -130,7 +119,7 @@ function dataLossProblems({ storage, topics }: ClusterSnapshot): ClusterProblem[
       const listed = [...losses].slice(0, MAX_LISTED_LOSSES).join(' ')
       const scope = losses.size > MAX_LISTED_LOSSES ? `all ${losses.size} losses` : 'the loss'
       const text = `has lost records. ${listed} Review ${scope} with ottla cluster accept-loss.`
-      return { kind: 'data-loss', isBad: true, subject, text, since: null }
+      return problem({ kind: 'data-loss', isBad: true, subject, text })
     },
   )
 }
@@ -140,7 +129,7 @@ function replicaProblems(
   { storage, topics }: ClusterSnapshot,
   kind: 'damage' | 'tiering',
   field: 'damage' | 'tieringProblem',
-): ClusterProblem[] {
+): CheckResult[] {
   const affected = storage.directories.flatMap(({ brokerId, replicas }) =>
     replicas
       .filter((replica) => replica[field] !== undefined && topics.has(replica.topic))
@@ -153,68 +142,83 @@ function replicaProblems(
       const symptom = kind === 'damage' ? 'is damaged' : 'has a tiered storage failure'
       const extent = replicas.length > 1 ? ` ${replicas.length} replicas are affected.` : ''
       const text = `${symptom} in partition ${partition} on broker ${brokerId}: ${reason}.${extent}`
-      return { kind, isBad: true, subject, text, since: null }
+      return problem({ kind, isBad: true, subject, text })
     },
   )
 }
 
-function deadBrokerProblem(id: number): ClusterProblem {
-  const text = 'is down. Leadership has moved to other in-sync replicas where possible.'
-  return { kind: 'broker', isBad: true, subject: String(id), text, since: null }
-}
-
-function silentBrokerProblem(id: number, since: number): ClusterProblem {
+function checkBrokers(snapshot: ClusterSnapshot): CheckResult[] {
+  const base = { kind: 'broker', isBad: true } as const
+  const down = 'is down. Leadership has moved to other in-sync replicas where possible.'
   const text = 'is not responding. The controller has not yet elected new leaders for its partitions.'
-  return { kind: 'broker', isBad: true, subject: String(id), text, since }
+  return [
+    ...deadBrokers(snapshot).map((id) => problem({ ...base, subject: String(id), text: down })),
+    ...Array.from(snapshot.unresponsiveBrokers, ([id, { since }]) =>
+      problem({ ...base, subject: `${id}`, text, since }),
+    ),
+  ]
 }
 
-function topicProblem({ info }: TopicState, outOfSync: OutOfSyncReplicas): ClusterProblem | null {
+function checkTopic({ info }: TopicState, outOfSync: OutOfSyncReplicas): CheckResult {
   const reason = outOfSync
     .explain(info.name, info.partitions)
     .map((sentence) => ` ${sentence.replaceAll('`', '')}.`)
     .join('')
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
   const all = info.partitions.length
-  const base = { subject: info.name, since: null }
   if (offline > 0) {
     const text =
       offline === all
         ? 'is offline: no partition has a leader.'
         : `has no leader for ${offline} of ${all} partitions. Clients can use only the other ${all - offline}.`
-    return { ...base, kind: 'offline', isBad: true, text: text + reason }
+    return problem({ kind: 'offline', subject: info.name, isBad: true, text: text + reason, supersedes: ['replicas'] })
   }
   const missing = info.partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length
-  if (missing === 0) return null
+  if (missing === 0) return OK
   const text = `is under-replicated: ${missing} of ${all} partitions ${missing === 1 ? 'has' : 'have'} out-of-sync replicas.`
-  return { ...base, kind: 'replicas', isBad: false, text: text + reason }
+  return problem({ kind: 'replicas', subject: info.name, isBad: false, text: text + reason })
 }
 
-function failedRecordsProblem(topic: TopicState, { deadLetters }: Watcher): ClusterProblem | null {
-  const count = deadLetters.waitingIn(topic)
-  if (count === 0) return null
-  const text = `has ${count} ${count === 1 ? 'dead letter' : 'dead letters'} awaiting redrive.`
-  return { kind: 'failed-records', isBad: false, subject: topic.info.name, text, since: null }
+function checkGroups(snapshot: ClusterSnapshot, watcher: Watcher): CheckResult[] {
+  const { groups, topics, hasAllGroups } = snapshot
+  const kinds = ['behind', 'stopped'] as const
+  const all = [...groups.values()]
+  const idsOf = (isSelected: (group: GroupState) => boolean) => all.filter(isSelected).map(({ groupId }) => groupId)
+  const undated = idsOf((group) => mayBeStalled(group, activityOf(group, null, watcher).isCommitting))
+  const uncommitted = unknownFor(
+    kinds,
+    idsOf((group) => group.lag !== null && !lacksResponse(group) && hasPartialLag(group)),
+    'the lag of % (a partition has no committed offset)',
+  )
+  // No broker lists a group whose offsets partition is offline. If ACLs hide that topic, any offline one is a hint.
+  const offsetsTopic = topics.get(GROUP_TOPIC)
+  const mayLackGroups = !hasAllGroups || (offsetsTopic ? [offsetsTopic] : [...topics.values()]).some(lacksOffsets)
+  return [
+    ...all.map((group) => checkKnownLag(group, snapshot, watcher)),
+    unknownFor(kinds, idsOf(lacksResponse), 'the lag of % (no response from a coordinator or leader)'),
+    unknownFor(kinds, undated, 'the age of the unread records of % (needs READ on the topics, and valid timestamps)'),
+    // Such a partition has raised no alert, and some consumers never commit it, so it must not keep one active.
+    uncommitted.status === 'unknown' ? { ...uncommitted, conceals: () => false } : OK,
+    mayLackGroups ? unknown(kinds, 'the groups of unavailable coordinators', (id) => !groups.has(id)) : OK,
+  ]
 }
 
-function groupProblem(group: GroupState, { time }: ClusterSnapshot, watcher: Watcher): ClusterProblem | null {
-  const { groupId: subject } = group
-  const { history } = watcher
+function checkKnownLag(group: GroupState, { time }: ClusterSnapshot, watcher: Watcher): CheckResult {
   const lagMs = timeLagOf(group)
   // The trend is expensive, and matters only if the age of the lag is unknown.
-  const trend = lagMs === null ? groupTrend(group, time, history).direction : null
-  const status = statusOf(group, activityOf(group, trend, watcher))
-  if (status !== 'stopped' && status !== 'behind') return null
-  const problem = { kind: status, isBad: false, subject }
-  const records = `${totalLag(group)!} ${totalLag(group) === 1 ? 'record' : 'records'}`
-  const unreadSince = history.aboveSince(`unread ${subject}`, 1)
-  if (status === 'stopped') {
+  const trend = lagMs === null ? groupTrend(group, time, watcher.history).direction : null
+  const kind = statusOf(group, activityOf(group, trend, watcher))
+  if (kind !== 'stopped' && kind !== 'behind') return OK
+  const base = { kind, isBad: false, subject: group.groupId }
+  const lag = totalLag(group)!
+  const records = `${hasPartialLag(group) ? 'at least ' : ''}${lag} ${lag === 1 ? 'record' : 'records'}`
+  if (kind === 'stopped') {
     const age = lagMs === null ? '' : `, the oldest from ${formatAge(lagMs)} ago`
-    return { ...problem, text: `has no active members and a lag of ${records}${age}.`, since: unreadSince }
+    return problem({ ...base, text: `has no active members and a lag of ${records}${age}.`, supersedes: ['behind'] })
   }
-  if (lagMs === null) return { ...problem, text: `has a growing lag of ${records}.`, since: null }
+  if (lagMs === null) return problem({ ...base, text: `has a growing lag of ${records}.` })
   const slowest = group.lag!.find((partition) => partition.lagMs === lagMs)!
-  const since = history.aboveSince(`behind ${subject}`, lagThresholdMs(group) / 1000)
-  return { ...problem, text: `is ${formatAge(lagMs)} behind on ${slowest.topic}.`, since }
+  return problem({ ...base, text: `is ${formatAge(lagMs)} behind on ${slowest.topic}.` })
 }
 
 function formatAge(ms: number): string {

@@ -2,13 +2,12 @@
 import type { Kafka } from '@ottla/client'
 import { type HealthProblem, probeQuorum, quorumProblems } from '@ottla/platform'
 import type { LivenessProbe } from '../brokers/liveness-probe.ts'
+import { type CheckResult, problem, unknown } from './checks.ts'
 import { type ClusterSnapshot, checkFailureText } from './snapshot.ts'
 
 export class QuorumWatch {
   /** From the last response. Empty if the cluster has no KRaft. */
-  problems: readonly HealthProblem[] = []
-  /** Why the quorum could not be checked. */
-  failure: string | null = 'no response yet'
+  results: readonly CheckResult[] = [unchecked('no response yet')]
   #isRefreshing = false
 
   async refresh(kafka: Kafka, { cluster, storage }: ClusterSnapshot, liveness: LivenessProbe): Promise<void> {
@@ -16,18 +15,26 @@ export class QuorumWatch {
     this.#isRefreshing = true
     try {
       // Each denial goes to the audit log, so one broker is asked first.
-      if (this.failure !== null && storage.failures.size > 0) await probeQuorum(kafka.engine, storage.brokers[0]!)
+      if (this.results[0]?.status === 'unknown' && storage.failures.size > 0)
+        await probeQuorum(kafka.engine, storage.brokers[0]!)
       const probes = await Promise.all(storage.brokers.map((id) => probeQuorum(kafka.engine, id)))
       // A broker that has died in the meantime is not cut off.
       const unresponsive = await liveness.findUnresponsive(storage.brokers)
       const responding = storage.brokers.filter((id) => !unresponsive.has(id))
-      this.problems = await quorumProblems(kafka.admin(), cluster.brokers, probes, responding)
-      this.failure = null
+      const problems = await quorumProblems(kafka.admin(), cluster.brokers, probes, responding)
+      this.results = problems.map((found) => nodeProblem('controller', found))
     } catch (error) {
-      this.problems = []
-      this.failure = checkFailureText(error)
+      this.results = [unchecked(checkFailureText(error))]
     } finally {
       this.#isRefreshing = false
     }
   }
+}
+
+function unchecked(reason: string): CheckResult {
+  return unknown(['controller'], `the controller quorum (${reason})`)
+}
+
+export function nodeProblem(kind: 'controller' | 'directory', { subject, details }: HealthProblem): CheckResult {
+  return problem({ kind, isBad: true, subject, text: `${details.replaceAll('`', '')}.` })
 }

@@ -1,6 +1,7 @@
 /** Takes a snapshot of the cluster state that the pages display. */
 
 import type { Clock } from '@ottla/base'
+import { maxOf } from '@ottla/base/arrays'
 import { CONNECT_CONFIG_TOPIC, isRedriveHelper, topicPolicy } from '@ottla/base/system-topics'
 import {
   type Admin,
@@ -10,12 +11,12 @@ import {
   KafkaError,
   type ListedGroup,
   type LogDirectory,
-  type PartitionLag,
   type PartitionOffset,
   partial,
   type TopicInfo,
   type TopicPartition,
 } from '@ottla/client'
+import { type MeasuredLag, measureLag } from '@ottla/client/internal'
 import { OutOfSyncReplicas } from '@ottla/platform'
 import type { LivenessProbe, ProbeFailure } from '../brokers/liveness-probe.ts'
 
@@ -62,7 +63,7 @@ export interface GroupState extends ListedGroup {
   /** False if the coordinator did not describe the group in this poll. `members` is then stale or empty. */
   readonly isDescribed: boolean
   /** null if the broker does not know offsets of this type of group, or if it does not respond. */
-  readonly lag: readonly PartitionLag[] | null
+  readonly lag: readonly MeasuredLag[] | null
   /** The topics that the group reads. While `lag` is null, these are the last known ones. */
   readonly topics: readonly string[]
 }
@@ -122,7 +123,7 @@ export async function takeSnapshot(
     )
     if (content === null) continue
     const ms = clock.monotonic() - started
-    const hasTimedOut = ms >= POLL_OPTIONS.totalTimeoutMs && hasUnknownLag(content)
+    const hasTimedOut = ms >= POLL_OPTIONS.totalTimeoutMs && lacksLagResponses(content)
     const waitMs =
       unresponsiveBrokers.size > 0 ? DEGRADED_GROUPS_TIMEOUT_MS : hasTimedOut ? POLL_OPTIONS.totalTimeoutMs : 0
     const workMs = Math.max(0, latencyMs + ms - waitMs)
@@ -130,9 +131,13 @@ export async function takeSnapshot(
   }
 }
 
-/** True if groups are missing, or if a group reads topics and its lag is unknown. */
-export function hasUnknownLag({ groups, hasAllGroups }: Pick<ClusterSnapshot, 'groups' | 'hasAllGroups'>): boolean {
-  return !hasAllGroups || [...groups.values()].some(({ lag, topics }) => lag === null && topics.length > 0)
+/** True if groups are missing, or if the coordinator or a partition leader of a group has not responded. */
+export function lacksLagResponses({ groups, hasAllGroups }: Pick<ClusterSnapshot, 'groups' | 'hasAllGroups'>): boolean {
+  return !hasAllGroups || [...groups.values()].some(lacksResponse)
+}
+
+export function lacksResponse({ lag, topics }: GroupState): boolean {
+  return lag === null ? topics.length > 0 : lag.some(({ end }) => end === null)
 }
 
 export function unfencedBrokers({ brokers }: ClusterDescription): number[] {
@@ -161,6 +166,19 @@ export function deadBrokers({ cluster, topics }: ClusterSnapshot): number[] {
 /** The ids of the running and the dead brokers, in ascending order. */
 export function knownBrokers(snapshot: ClusterSnapshot): number[] {
   return [...unfencedBrokers(snapshot.cluster), ...deadBrokers(snapshot)].sort((a, b) => a - b)
+}
+
+/** The highest disk usage, from 0 to 1. null if the brokers are too old to report it. */
+export function maxDiskUsage({ storage }: ClusterSnapshot): number | null {
+  const shares = storage.directories.flatMap(({ totalBytes, usableBytes }) =>
+    totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
+  )
+  return shares.length === 0 ? null : maxOf(shares)
+}
+
+/** True if the leader of a partition is missing or has not responded. */
+export function lacksOffsets({ info, ends }: TopicState): boolean {
+  return ends.size < info.partitions.length
 }
 
 /** Queries only `brokers`. */
@@ -304,16 +322,14 @@ async function fetchGroups(
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_PER_ROUND) {
     const round = await Promise.all(listed.slice(at, at + GROUPS_PER_ROUND).map((group) => fetchGroup(admin, group)))
-    const reachable = round.map(({ partitions }) => partitions?.filter(hasLiveLeader) ?? [])
-    const results = await admin.groups.lagOf(reachable.flat(), GROUP_REQUEST_OPTIONS).catch(() => [])
-    for (const [index, { partitions, ...group }] of round.entries()) {
-      const own = results.splice(0, reachable[index]!.length)
-      const lag = own.flatMap((result) => (result instanceof KafkaError ? [] : result))
-      const isUnknown = partitions === null || (lag.length === 0 && partitions.length > 0)
+    const rows = round.flatMap(({ partitions }) => partitions ?? [])
+    const results = await measureLag(admin.groups, rows, GROUP_REQUEST_OPTIONS, hasLiveLeader).catch(() => null)
+    for (const { partitions, ...group } of round) {
+      const lag = partitions === null || results === null ? null : results.splice(0, partitions.length)
       const topics = [...new Set(partitions?.map(({ topic }) => topic))]
       // Sort redrive topics last, for pages that show only the first topic.
       topics.sort((a, b) => Number(isRedriveHelper(a)) - Number(isRedriveHelper(b)))
-      groups.set(group.groupId, { ...group, topics, lag: isUnknown ? null : lag })
+      groups.set(group.groupId, { ...group, topics, lag })
     }
   }
   return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }

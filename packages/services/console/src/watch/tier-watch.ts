@@ -1,8 +1,8 @@
 /** Tracks the remote storage of tiered topics, and detects stalled uploads. */
 import type { Kafka } from '@ottla/client'
 import { type RemotePartition, RemoteUsage } from '@ottla/platform'
-import type { ClusterProblem } from './problems.ts'
-import { type ClusterSnapshot, POLL_OPTIONS, type TopicState } from './snapshot.ts'
+import { type CheckResult, OK, problem, unknownFor } from './checks.ts'
+import { type ClusterSnapshot, lacksOffsets, POLL_OPTIONS, type TopicState } from './snapshot.ts'
 
 export const STALLED_UPLOAD_MS = 600_000
 
@@ -33,12 +33,20 @@ export class TierWatch {
     return start === undefined || end === undefined ? null : this.#usage.of(info.id, partition, start, end)
   }
 
-  problemOf(topic: TopicState, snapshot: ClusterSnapshot): ClusterProblem | null {
+  check(snapshot: ClusterSnapshot): CheckResult[] {
+    const tiered = [...snapshot.topics.values()].filter(({ info }) => snapshot.storage.configs.get(info.name)?.isTiered)
+    const unseen = tiered.filter((topic) => !this.#isAllowed || lacksOffsets(topic)).map(({ info }) => info.name)
+    const reason = this.#isAllowed === false ? 'needs READ on __remote_log_metadata' : 'no response'
+    const results = tiered.map((topic) => this.#checkUploads(topic, snapshot))
+    return [...results, unknownFor(['uploads'], unseen, `the uploads of % (${reason})`)]
+  }
+
+  #checkUploads(topic: TopicState, snapshot: ClusterSnapshot): CheckResult {
     const times = topic.info.partitions.flatMap(({ index }) => this.of(topic, index, snapshot)?.uploadingSinceMs ?? [])
     const since = times.reduce((first, time) => Math.min(first, time), Infinity)
-    if (snapshot.time - since < STALLED_UPLOAD_MS) return null
+    if (snapshot.time - since < STALLED_UPLOAD_MS) return OK
     const text =
       "cannot upload its segments to the object store, so they are filling the disk. See the leader's log for the cause."
-    return { kind: 'uploads', isBad: false, subject: topic.info.name, text, since }
+    return problem({ kind: 'uploads', isBad: false, subject: topic.info.name, text, since })
   }
 }

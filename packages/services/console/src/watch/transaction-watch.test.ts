@@ -25,6 +25,6 @@ it('reports a hanging transaction, but not a live one', async () => {
   onTestFinished(() => watcher.close())
   await watcher.latest()
   await expect
-    .poll(() => findingsOf(watcher, 0).map(({ text }) => text))
+    .poll(() => findingsOf(watcher).map(({ text }) => text), { timeout: 20_000 })
     .toEqual([expect.stringMatching(/^Topic stuck has a hanging transaction of producer 777/)])
 })

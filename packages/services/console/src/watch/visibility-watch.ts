@@ -1,6 +1,7 @@
 /** Checks in the background whether ACLs hide topics, and with them their problems. */
 import type { Kafka } from '@ottla/client'
 import { hasHiddenTopics } from '@ottla/client/moves'
+import { type CheckResult, OK, unknown } from './checks.ts'
 import { type ClusterSnapshot, checkFailureText, POLL_OPTIONS } from './snapshot.ts'
 
 /** On Apache Kafka, a check lists all topic ACLs. */
@@ -15,6 +16,11 @@ export class VisibilityWatch {
   failure: string | null = 'no response yet'
   #lastCheck: { readonly time: number; readonly topicCount: number } | null = null
   #isRefreshing = false
+
+  check(): CheckResult {
+    if (this.failure !== null) return unknown([], `whether ACLs hide any topics (${this.failure})`)
+    return this.hasHiddenTopics ? unknown([], 'the topics that ACLs hide (needs DESCRIBE on all topics)') : OK
+  }
 
   /** Never rejects. */
   async refresh(kafka: Kafka, snapshot: ClusterSnapshot, isAlertsOnly: boolean): Promise<void> {

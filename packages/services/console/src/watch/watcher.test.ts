@@ -51,7 +51,7 @@ it('does not reuse the timestamps of a deleted topic', async () => {
 
 it('reports groups that stopped before the first poll, also without readers', async () => {
   const { clock, watcher } = await watchStoppedGroups()
-  const stopped = () => findingsOf(watcher, clock.now()).filter(({ kind }) => kind === 'stopped')
+  const stopped = () => findingsOf(watcher).filter(({ kind }) => kind === 'stopped')
   expect(stopped()[0]!.text).toBe(
     'Group group-0 has no active members and a lag of 1 record, the oldest from 60 min ago.',
   )
@@ -64,7 +64,7 @@ it('reports a group whose next record has a timestamp in the future', async () =
   const { clock, watcher, readGroup } = await watchStoppedGroups(-1_800_000)
   expect(timeLagOf(await readGroup())).toBeNull()
   await clock.runFor(20_000)
-  expect(findingsOf(watcher, clock.now()).filter(({ kind }) => kind === 'stopped')).toHaveLength(GROUP_COUNT)
+  expect(findingsOf(watcher).filter(({ kind }) => kind === 'stopped')).toHaveLength(GROUP_COUNT)
   expect(Math.round(timeLagOf(await readGroup())! / 10_000)).toBe(2)
 })
 

@@ -1,10 +1,10 @@
 /** Polls the cluster to build the history that the pages show. Without readers, it polls only for the alerts. */
 import { type Clock, settledWithin, type Timer } from '@ottla/base'
-import { maxOf } from '@ottla/base/arrays'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
+import { type ActiveProblem, activeProblems, type CheckUnknown } from './checks.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { eventsBetween } from './events.ts'
 import { timeLagOf, totalLag } from './group-status.ts'
@@ -13,9 +13,10 @@ import { History } from './history.ts'
 import { IdleTopicTimestamps } from './idle-topic-timestamps.ts'
 import { MirrorWatch } from './mirror-watch.ts'
 import { PartitionWrites } from './partition-writes.ts'
+import { runChecks } from './problems.ts'
 import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
-import { type ClusterSnapshot, hasUnknownLag, takeSnapshot } from './snapshot.ts'
+import { type ClusterSnapshot, lacksLagResponses, lacksResponse, maxDiskUsage, takeSnapshot } from './snapshot.ts'
 import { TierWatch } from './tier-watch.ts'
 import { TransactionWatch } from './transaction-watch.ts'
 import { VisibilityWatch } from './visibility-watch.ts'
@@ -54,6 +55,9 @@ export class Watcher {
   readonly backups: BackupWatch
   readonly probe: LivenessProbe
   outage: Outage | null = null
+  /** The results of the latest poll's checks. The overview and the alerts both come from them. */
+  problems: readonly ActiveProblem[] = []
+  unchecked: readonly CheckUnknown[] = []
   /** Records produced and consumed since the first poll. */
   readonly #totals = new Map<string, number>()
   readonly #kafka: Kafka
@@ -161,6 +165,9 @@ export class Watcher {
     }
     this.#invalidations.seen = calls
     if (this.#isClosed) return
+    const results = runChecks(this.#latest, this)
+    this.problems = activeProblems(this.problems, results, this.#clock.now())
+    this.unchecked = results.filter((result) => result.status === 'unknown')
     this.#onPoll()
     const isRead = this.#clock.now() - this.#lastReadAtMs < IDLE_AFTER_MS
     // One slow poll does not imply a large cluster: it may have waited for a broker.
@@ -190,7 +197,7 @@ export class Watcher {
       if (group.members.length > 0) this.active.add(id)
       const behind = timeLagOf(group)
       history.set(`behind ${id}`, behind === null ? null : behind / 1000)
-      history.set(`unread ${id}`, totalLag(group))
+      history.set(`unread ${id}`, lacksResponse(group) ? null : totalLag(group))
       const { read, written, readByTopic } = progressSince(before, group)
       const share = this.moving.has(id) ? 0 : 1
       for (const [topic, records] of readByTopic) this.#incrementCounter(`consumed ${topic}`, share * records)
@@ -199,7 +206,7 @@ export class Watcher {
       readByAll += share * read
     }
     // If a group's lag is missing, the totals would be too low, so they stay unknown.
-    if (!hasUnknownLag(snapshot)) {
+    if (!lacksLagResponses(snapshot)) {
       this.#incrementCounter('read', readByAll)
       history.set('unread', sum(Array.from(snapshot.groups.values(), (group) => totalLag(group) ?? 0)))
     }
@@ -217,14 +224,6 @@ export class Watcher {
     this.#totals.set(name, total)
     this.history.set(name, total)
   }
-}
-
-/** The highest disk usage, from 0 to 1. null if the brokers are too old to report it. */
-export function maxDiskUsage({ storage }: ClusterSnapshot): number | null {
-  const shares = storage.directories.flatMap(({ totalBytes, usableBytes }) =>
-    totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
-  )
-  return shares.length === 0 ? null : maxOf(shares)
 }
 
 export function sum(values: Iterable<number>): number {

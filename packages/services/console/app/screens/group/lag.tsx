@@ -2,8 +2,9 @@ import type { VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
 import { Plot } from '../../components/chart/plot.tsx'
 import { Duration } from '../../components/duration.tsx'
+import { RecordLag } from '../../components/lag.tsx'
 import { RecentCharts } from '../../components/recent-charts.tsx'
-import { formatCount, formatDuration, formatExact, formatExactDuration, formatRate } from '../../format.ts'
+import { formatDuration, formatExactDuration, formatRate, UNKNOWN } from '../../format.ts'
 import { describeCatchUp } from './caught-up.ts'
 
 /** The current lag and its history. */
@@ -11,6 +12,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group } = data
   const [number, ...unit] = formatDuration(group.lagMs).split(' ')
   const isLate = group.lagMs !== null && group.lagMs >= group.lateMs && group.members > 0
+  const noExpiry = group.isPartial || (group.lagMs === null && group.unread !== '0') ? UNKNOWN : 'never'
   return (
     <div class="answer">
       <dl>
@@ -22,7 +24,9 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
         </div>
         <div>
           <dt>Lag in records</dt>
-          <dd title={formatExact(group.unread)}>{formatCount(group.unread)}</dd>
+          <dd>
+            <RecordLag of={group} />
+          </dd>
         </div>
         <div>
           <dt>Catches up</dt>
@@ -32,7 +36,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
           <dt>Oldest unread expires</dt>
           <dd>
             {data.expiresInMs === null ? (
-              'never'
+              noExpiry
             ) : (
               <>
                 in <Duration ms={data.expiresInMs} />

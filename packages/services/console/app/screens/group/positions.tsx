@@ -14,8 +14,8 @@ export function GroupOffsets({ data }: { readonly data: GroupPage }): VNode {
   if (data.parts.length === 0) {
     return (
       <section class="empty">
-        <h2>No committed offsets yet</h2>
-        <p>Partitions appear here once they are assigned or have a committed offset.</p>
+        <h2>{data.group.isPartial ? 'The offsets are unknown' : 'No committed offsets yet'}</h2>
+        <p>Partitions appear here once the coordinator reports an assignment or a committed offset.</p>
       </section>
     )
   }
@@ -81,6 +81,11 @@ function TopicOffsets({ topic, data }: TopicProps): VNode {
 function summarizeLag(parts: readonly GroupPartition[], members: readonly MemberRow[], lateMs: number): string {
   const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, part) => sum + Number(part.unread), 0)
+  const unknown = parts.filter((part) => part.unread === null).length
+  if (unknown > 0) {
+    const cause = parts.some(({ end }) => end === null) ? 'a leader does not respond' : 'no committed offset'
+    return `The lag of ${unknown} of ${plural(parts.length, 'partition')} is unknown: ${cause}.`
+  }
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`
   const laggingMemberIds = new Set(late.map(({ memberId }) => memberId))
   const name = members.find(({ id }) => laggingMemberIds.has(id))?.clientId
@@ -103,9 +108,12 @@ interface MemberRowsProps {
 function MemberState({ parts, lateMs, isGrowing }: Omit<MemberRowsProps, 'group' | 'member'>): VNode {
   const hasLag = parts.some(({ unread }) => Number(unread) > 0)
   const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
+  const isUnknown = parts.some(({ lagMs }) => lagMs === null)
   return (
     <p>
-      <GroupState status={isLate ? 'behind' : isGrowing && hasLag ? 'not late yet' : 'keeps up'} />
+      <GroupState
+        status={isLate ? 'behind' : isUnknown ? 'unknown' : isGrowing && hasLag ? 'not late yet' : 'keeps up'}
+      />
     </p>
   )
 }
@@ -136,7 +144,7 @@ function MemberRows({ group, member, parts, lateMs, isGrowing }: MemberRowsProps
           )}
           <td class="n">{partition}</td>
           <td class="n data wide">{committed ?? UNKNOWN}</td>
-          <td class="n data wider">{end}</td>
+          <td class="n data wider">{end ?? UNKNOWN}</td>
           <td class="n">
             <Count of={unread} />
           </td>

@@ -20,7 +20,7 @@ const partitionColumns: readonly Column<GroupPartition>[] = [
   },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
   { id: 'start', head: 'Start offset', kind: 'n data wider', cell: ({ committed }) => committed ?? UNKNOWN },
-  { id: 'end', head: 'End offset', kind: 'n data wider', cell: ({ end }) => end },
+  { id: 'end', head: 'End offset', kind: 'n data wider', cell: ({ end }) => end ?? UNKNOWN },
   {
     id: 'work',
     head: 'In flight',
@@ -130,6 +130,7 @@ export function ShareGroupProgress({ data }: { readonly data: GroupPage }): VNod
 }
 
 function summary(parts: readonly GroupPartition[]): string {
+  if (parts.some(({ unread }) => unread === null)) return 'The lag of some partitions is unknown'
   const open = parts.reduce((sum, { unread }) => sum + Number(unread), 0)
   if (parts.some(({ inFlight }) => inFlight === null)) return `${plural(open, 'record')} unacknowledged`
   const taken = parts.reduce((sum, { inFlight }) => sum + inFlight!, 0)

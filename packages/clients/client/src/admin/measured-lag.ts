@@ -1,0 +1,58 @@
+/** Separates the lag that is known from the lag that is not, for the console and the CLI. */
+import { KafkaError } from '../errors.ts'
+import type { Groups } from './groups.ts'
+import type { GroupPartition, PartitionLag } from './lag.ts'
+import type { AdminCallOptions } from './partial.ts'
+
+export interface MeasuredLag extends Omit<PartitionLag, 'start' | 'end' | 'lag'> {
+  /** null if the leader has not reported the offsets. */
+  readonly start: number | null
+  readonly end: number | null
+  /** null without `end`, and if the partition has records but no committed offset. */
+  readonly lag: number | null
+  /** Why `end` is null. */
+  readonly error: string | null
+}
+
+export interface LagSummary {
+  /** The lag in records, and the age of the oldest unread record. A partial value is a lower bound, and never 0. */
+  readonly lag: number | null
+  readonly lagMs: number | null
+  /** True if the lag of a partition is unknown. */
+  readonly isPartial: boolean
+}
+
+/** Returns one result per partition, in order. Only partitions that satisfy `hasLeader` are queried. */
+export async function measureLag(
+  groups: Groups,
+  partitions: readonly GroupPartition[],
+  options: AdminCallOptions,
+  hasLeader: (partition: GroupPartition) => boolean = () => true,
+): Promise<MeasuredLag[]> {
+  const reachable = partitions.filter(hasLeader)
+  const results = await groups.lagOf(reachable, options)
+  const byPartition = new Map(reachable.map((row, index) => [row, results[index]!]))
+  return partitions.map((row) => {
+    const result = byPartition.get(row)
+    if (result === undefined || result instanceof KafkaError) {
+      const { topic, partition, committed, member } = row
+      const unknown = { start: null, end: null, lag: null, lagMs: null }
+      const error = result?.message ?? 'its leader is unavailable'
+      return { topic, partition, committed: committed?.offset ?? null, ...unknown, member, error }
+    }
+    // A partition without records has no lag, wherever the group starts.
+    return { ...result, lag: result.committed === null && result.lag > 0 ? null : result.lag, error: null }
+  })
+}
+
+export function summarizeLag(partitions: readonly Pick<MeasuredLag, 'lag' | 'lagMs'>[]): LagSummary {
+  const isPartial = partitions.some(({ lag }) => lag === null)
+  const records = partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+  const oldestMs = partitions.reduce((oldest, { lagMs }) => Math.max(oldest, lagMs ?? 0), 0)
+  const hasAllAges = partitions.length > 0 && partitions.every(({ lagMs }) => lagMs !== null)
+  return {
+    lag: isPartial && records === 0 ? null : records,
+    lagMs: hasAllAges || oldestMs > 0 ? oldestMs : null,
+    isPartial,
+  }
+}
