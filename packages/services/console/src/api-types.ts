@@ -748,6 +748,8 @@ export interface AccessResponse {
   readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rules for the resource' | 'super user' | 'no authorizer'
   /** The rule that decides. */
   readonly rule: AclRow | null
+  /** The addresses and networks within the requested ones that get the opposite answer. */
+  readonly exceptions: readonly HostVerdict[]
   /** False if the console cannot know the super users, who may do everything. */
   readonly knowsSuperUsers: boolean
 }
@@ -779,6 +781,10 @@ export interface Verdict {
   readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rules for the resource' | 'super user'
   /** The rule that decides. */
   readonly rule: AclRow | null
+}
+
+export interface HostVerdict extends Verdict {
+  readonly host: string
 }
 
 export interface UserList {

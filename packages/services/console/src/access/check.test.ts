@@ -47,3 +47,25 @@ it.each<[string, boolean, Acl[]]>([
   const [created] = await Promise.allSettled([kafka.admin().topics.create({ name: 'orders' })])
   expect([created.status === 'fulfilled', response.isAllowed]).toEqual([isAllowed, isAllowed])
 })
+
+it('names the hosts that get the opposite answer', async () => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+  }
+  await using broker = await startKafka({ config, topics: ['orders'] })
+  await using kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
+  await kafka.admin().acls.create([
+    { ...TOPIC, operation: 'write' },
+    { ...TOPIC, operation: 'write', permission: 'deny', host: '127.0.0.1' },
+  ])
+  await expect.poll(() => kafka.admin().acls.list({})).toHaveLength(2)
+  await expect(kafka.producer().send('orders', { value: 'a' })).rejects.toThrow()
+  const url = await serveConsole(broker.bootstrapServers)
+  const question = 'principal=User:ANONYMOUS&operation=write&resource=topic&name=orders'
+  const ask = async (host: string): Promise<unknown> => (await fetch(`${url}/api/acls/check?${question}${host}`)).json()
+  expect(await ask('')).toMatchObject({ isAllowed: true, exceptions: [{ host: '127.0.0.1', isAllowed: false }] })
+  expect(await ask('&host=127.0.0.1')).toMatchObject({ isAllowed: false, exceptions: [] })
+  expect(await ask('&host=10.0.0.0/8')).toMatchObject({ isAllowed: true, exceptions: [] })
+  expect(await ask('&host=localhost')).toMatchObject({ error: { code: 'INVALID_REQUEST' } })
+})

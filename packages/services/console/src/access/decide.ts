@@ -1,5 +1,6 @@
 /** Explains the authorizer's decision in the terms of the admin client. */
 
+import { isInNetwork, parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { bindingOf } from '@ottla/client/internal'
 import {
@@ -12,11 +13,37 @@ import {
   ResourceType,
   requiresLiteralAcl,
 } from '@ottla/protocol'
-import type { Verdict } from '../api-types.ts'
+import type { AccessResponse, Verdict } from '../api-types.ts'
+import { ApiError } from '../http/route.ts'
+
+type Index = AclIndex<AclBinding & { acl: Acl }>
 
 export interface AccessRequest extends Pick<Acl, 'principal' | 'operation' | 'resource' | 'name'> {
   /** The address of the client, or a network of clients. null means any address. */
   readonly host: string | null
+}
+
+/** A request can stand for many addresses. The hosts among them that get the opposite answer are its exceptions. */
+export function explainAccess(
+  acls: readonly Acl[],
+  settings: AuthorizerSettings | null,
+  request: AccessRequest,
+): Verdict & Pick<AccessResponse, 'exceptions'> {
+  const { host: asked } = request
+  if (asked !== null && asked !== '*' && parseIpNetwork(asked) === null) {
+    throw new ApiError(400, 'INVALID_REQUEST', `${asked} is not an IP address or a network`)
+  }
+  const index = buildAclIndex(acls, settings)
+  const verdict = decideFully(index, settings, request)
+  const scope = asked === null ? null : parseIpNetwork(asked)
+  const hosts = [...new Set(acls.map(({ host }) => host))].filter((host) => {
+    const network = parseIpNetwork(host)
+    return (
+      network !== null && (scope === null || (network.prefixLength > scope.prefixLength && isInNetwork(network, scope)))
+    )
+  })
+  const byHost = hosts.sort().map((host) => ({ host, ...decideFully(index, settings, { ...request, host }) }))
+  return { ...verdict, exceptions: byHost.filter(({ isAllowed }) => isAllowed !== verdict.isAllowed) }
 }
 
 /** `settings` is null if they are unknown, because no client can read them. */
@@ -25,7 +52,10 @@ export function explainDecision(
   settings: AuthorizerSettings | null,
   request: AccessRequest,
 ): Verdict {
-  const index = buildAclIndex(acls, settings)
+  return decideFully(buildAclIndex(acls, settings), settings, request)
+}
+
+function decideFully(index: Index, settings: AuthorizerSettings | null, request: AccessRequest): Verdict {
   const { resource, operation, name } = request
   const direct = decide(index, request)
   if (direct.isAllowed || resource !== 'topic' || (operation !== 'create' && operation !== 'delete')) return direct
@@ -45,7 +75,7 @@ export function explainDecision(
   return direct.rule === null ? { ...direct, reason: 'no literal rule' } : direct
 }
 
-function decide(index: ReturnType<typeof buildAclIndex>, request: AccessRequest): Verdict {
+function decide(index: Index, request: AccessRequest): Verdict {
   const { principal, host, name } = request
   const { operation, resourceType } = bindingOf({ ...request, host: '*', pattern: 'literal', permission: 'allow' })
   const decision = index.decide({ principal, clientHost: host ?? '*' }, operation, resourceType, name)
@@ -59,7 +89,7 @@ export function aclsOfTopic(acls: readonly Acl[], topic: string): Acl[] {
     .map(({ acl }) => acl)
 }
 
-function buildAclIndex(acls: readonly Acl[], settings: AuthorizerSettings | null): AclIndex<AclBinding & { acl: Acl }> {
+function buildAclIndex(acls: readonly Acl[], settings: AuthorizerSettings | null): Index {
   const bindings = acls.map((acl) => ({ ...bindingOf(acl), acl }))
   return new AclIndex(bindings, settings ?? undefined)
 }

@@ -5,7 +5,7 @@ import { type Acl, KafkaError } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { AclBody, formatAcl } from '../access/acl.ts'
-import { type AccessRequest, explainDecision } from '../access/decide.ts'
+import { type AccessRequest, explainAccess } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
 import type { AccessResponse, AclList, TopicAccess, UserList } from '../api-types.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -145,6 +145,6 @@ async function checkAccess(call: Call): Promise<AccessResponse> {
   const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
   const acls = await listAcls(call)
   const knowsSuperUsers = authorizer !== null
-  if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
-  return { ...explainDecision(acls, authorizer, accessRequest), knowsSuperUsers }
+  if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, exceptions: [], knowsSuperUsers }
+  return { ...explainAccess(acls, authorizer, accessRequest), knowsSuperUsers }
 }

@@ -21,6 +21,7 @@ export function CheckAccess(): VNode {
   const resource = queryParam('resource') || 'topic'
   const operation = queryParam('operation') || OPERATIONS[resource]![0]![0]
   const user = queryParam('user')
+  const host = queryParam('host').trim()
   const name = resource === 'cluster' ? 'kafka-cluster' : queryParam('name')
   const set =
     (field: string) =>
@@ -50,10 +51,17 @@ export function CheckAccess(): VNode {
         {resource !== 'cluster' && (
           <input class="field" aria-label="Name" placeholder="name" value={name} onInput={set('name')} />
         )}
+        <label>
+          from <input class="field" aria-label="Host" placeholder="any address" value={host} onInput={set('host')} />
+        </label>
         <span>?</span>
       </form>
       {user !== '' && name !== '' && (
-        <AccessVerdict key={`${user} ${operation} ${resource} ${name}`} request={{ user, operation, resource, name }} />
+        <AccessVerdict
+          key={`${user} ${operation} ${resource} ${name} ${host}`}
+          request={{ user, operation, resource, name }}
+          host={host}
+        />
       )}
     </>
   )
@@ -66,9 +74,9 @@ interface AccessRequest {
   readonly name: string
 }
 
-function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode {
+function AccessVerdict({ request, host }: { readonly request: AccessRequest; readonly host: string }): VNode {
   const { user, operation, resource, name } = request
-  const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
+  const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name, host: host || '*' })
   const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
   if (data === null) return <Loading />
@@ -84,9 +92,17 @@ function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode 
   return (
     <section class="empty" aria-live="polite">
       <h2>
-        {data.isAllowed ? 'Yes' : 'No'}, {userOf(rule)} {describePermission(rule)} {describeResource(rule)}
+        {data.exceptions.length > 0 ? 'It depends:' : data.isAllowed ? 'Yes,' : 'No,'} {userOf(rule)}{' '}
+        {describePermission(rule)} {describeResource(rule)}
+        {host !== '' && ` from ${host}`}
+        {data.exceptions.length > 0 && `, except from ${data.exceptions.map((other) => other.host).join(', ')}`}
       </h2>
       <p>{explainDecision(data, user)}</p>
+      {data.exceptions.map((other) => (
+        <p key={other.host}>
+          From {other.host}: {explainDecision(other, user)}
+        </p>
+      ))}
       {!data.isAllowed && data.rule === null && !data.knowsSuperUsers && (
         <p>If {user} is listed in super.users, no ACL is needed. Brokers do not expose that list to clients.</p>
       )}
@@ -104,7 +120,7 @@ function AccessVerdict({ request }: { readonly request: AccessRequest }): VNode 
   )
 }
 
-function explainDecision({ reason, rule }: AccessResponse, user: string): string {
+function explainDecision({ reason, rule }: Pick<AccessResponse, 'reason' | 'rule'>, user: string): string {
   switch (reason) {
     case 'rule':
       return `Matching ACL: ${describeAcl(rule!)}.`

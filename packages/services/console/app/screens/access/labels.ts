@@ -69,7 +69,8 @@ export function describePermission({ permission, operation, resource }: AclRow):
 /** `the topic orders` */
 export function describeResource({ resource, pattern, name }: AclRow): string {
   if (resource === 'cluster') return 'the cluster'
-  if (name === '*') return `all ${resourceLabel(resource)}s`
+  // In a prefix, `*` is an ordinary character.
+  if (name === '*' && pattern === 'literal') return `all ${resourceLabel(resource)}s`
   return pattern === 'prefixed'
     ? `all ${resourceLabel(resource)}s with the prefix ${name}`
     : `the ${resourceLabel(resource)} ${name}`
