@@ -11,7 +11,7 @@ import type { Row } from './plan/row.ts'
 import { Scope } from './plan/scope.ts'
 
 export { stringOrBytes } from './functions/text.ts'
-export { Time } from './functions/time.ts'
+export { parseTime, Time } from './functions/time.ts'
 export { type Expression, type Row, SqlError, type Value, WorkLimitError }
 
 export interface RecordExpression {

@@ -66,6 +66,10 @@ export interface FoundRecords {
   readonly undecoded: string | null
   /** True if the search has met records with masked fields. The filter sees only the masks. */
   readonly isMasked?: boolean
+  /** Set if whole keys or values are masked, because the registry could not tell which fields are tagged. */
+  readonly maskFailure?: string
+  /** How the filter was understood, as a sentence. */
+  readonly understood?: string
   /** The continuation cursor, to be passed as `after`. Empty when the search is complete. */
   readonly next: string
 }

@@ -15,6 +15,7 @@ import { PROTO_PARAMETERS, ProtoUploadBody } from '../records/proto-uploads.ts'
 import { parseNumber, resolveRanges } from '../records/ranges.ts'
 import { sizeOfRows } from '../records/row-size.ts'
 import { PartitionScan, type ScanOptions } from '../records/scan.ts'
+import { SearchNotes } from '../records/search-notes.ts'
 import { fetchWholeRecord } from '../records/single-record.ts'
 import { resolveMasking, UNMASK_PARAMETER } from '../records/unmask.ts'
 import type { SearchJob } from '../search/batches.ts'
@@ -23,14 +24,16 @@ const DEFAULT_LIMIT = 500
 const MAX_LIMIT = 100_000
 
 const SEARCH_PARAMETERS = {
-  filter: "A string, or an SQL condition such as `status = 'failed' and total > 1000`",
+  filter:
+    "A string, or an SQL condition such as `status = 'failed' and total > 1000`. A time without an offset is in UTC",
   columns: 'Fields of the value that each record returns in `fields`, for example `status,customer.city`',
   start: '`newest` (the default, backwards), `oldest`, `offset`, `time`, `group` or `live`',
   at: 'The offset, the time or the group for `start`',
+  until: 'Only records before this time, in epoch milliseconds',
   partition: 'Only this partition',
   isolation:
     "`committed` behaves like a read_committed consumer: it omits aborted records, and stops at each partition's first open transaction. Default `uncommitted`",
-  limit: `The maximum number of records. Default ${DEFAULT_LIMIT}`,
+  limit: `The maximum number of records. Default ${DEFAULT_LIMIT}, or all for an export`,
   after: 'The `next` value of a previous response, to resume that search',
   ...KEY_WINDOW_PARAMETERS,
   ...PROTO_PARAMETERS,
@@ -128,7 +131,14 @@ export function unmaskedRecords(call: Call): AsyncGenerator<RecordRow> {
 async function* wholeRecords(call: Call, isInternalUse = false): AsyncGenerator<RecordRow> {
   const accepted = (call.query.get('without') ?? '').split(',')
   const mustDecode = Boolean(call.query.get('filter')) && call.query.get('undecoded') !== 'skip'
-  for await (const { records, leftOut, undecoded } of search(call, true, isInternalUse)) {
+  for await (const { records, leftOut, undecoded, maskFailure } of search(call, true, isInternalUse)) {
+    if (maskFailure !== undefined) {
+      throw new ApiError(
+        503,
+        'UNDECODED',
+        `The export needs the schema registry, to mask tagged fields: ${maskFailure}`,
+      )
+    }
     if (mustDecode && undecoded !== null) {
       const message = `The filter could not decode some values, so matches may be missing. ${undecoded} To export the other records, set \`undecoded=skip\`.`
       throw new ApiError(422, 'UNDECODED', message)
@@ -153,12 +163,9 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   checkFilter(filter, columns)
   const start = query.get('start') ?? 'newest'
   const partition = query.has('partition') ? parseNumber(query.get('partition')!, 'a partition') : null
-  const limit = query.has('limit')
-    ? parseNumber(query.get('limit')!, 'a number of records')
-    : isUntruncated
-      ? MAX_LIMIT
-      : DEFAULT_LIMIT
-  if (limit < 1 || limit > MAX_LIMIT) {
+  const defaultLimit = isUntruncated ? Infinity : DEFAULT_LIMIT
+  const limit = query.has('limit') ? parseNumber(query.get('limit')!, 'a number of records') : defaultLimit
+  if (query.has('limit') && (limit < 1 || limit > MAX_LIMIT)) {
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   }
   const isBackwards = start === 'newest'
@@ -167,11 +174,13 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   const keyWindow = keyWindowOf(call)
   const proto = call.protoUploads.choiceOf(query)
   const admin = kafka.admin()
+  const times = timeRangeOf(call)
+  const notes = new SearchNotes()
   const options: ScanOptions = {
     clock: call.clock,
     engine: kafka.engine,
     leaders,
-    search: (job: SearchJob) => thread.run({ ...job, ...masking, keyWindow, proto }),
+    search: async (job: SearchJob) => notes.add(await thread.run({ ...job, ...masking, keyWindow, proto, times })),
     startOf: async (partition: number) =>
       (await admin.offsets.list({ topic, partition }, 'start', { signal }))[0]!.offset,
     topic,
@@ -186,13 +195,23 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
   }
   if (start === 'live') {
     if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', '`start` cannot be `live` for an export')
-    yield* releaseAfterSend(tail(leaders, clock, options, partition), options)
+    yield* notes.annotate(releaseAfterSend(tail(leaders, clock, options, partition), options), filter, true)
     return
   }
   const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
   const { ranges, leftOut } = await resolveRanges(leaders, watcher, requested)
   const scans = ranges.map(({ partition, position, end }) => new PartitionScan(options, partition, position, end))
-  yield* releaseAfterSend(merge(scans, leftOut, isBackwards, limit, clock), options)
+  const lines = releaseAfterSend(merge(scans, leftOut, isBackwards, limit, clock), options)
+  yield* notes.annotate(lines, filter, requested.after !== '')
+}
+
+/** Timestamps need not increase with offsets, so a range is checked on each record. */
+function timeRangeOf({ query }: Call): { from: number; to: number } | null {
+  if (!query.has('until')) return null
+  const from = query.get('start') === 'time' ? parseNumber(query.get('at') ?? '', 'a time') : -Infinity
+  const to = parseNumber(query.get('until')!, 'a time')
+  if (to <= from) throw new ApiError(400, 'INVALID_FILTER', 'The end of the time range must be after its start')
+  return { from, to }
 }
 
 /** Records stay charged until the client has read enough to request the next line. */

@@ -2,6 +2,7 @@
 
 import {
   type Expression,
+  parseTime,
   type Row,
   recordExpression,
   SqlError,
@@ -22,6 +23,15 @@ export interface CompiledExpression {
   readonly needles: readonly string[]
   /** True if the expression contains a number that needs exact arithmetic. */
   readonly isExact: boolean
+  /** The fields that the expression reads. */
+  readonly names: readonly string[]
+  /** Operands such as `failed` or `c-7`, which name a field although the user may have meant a string. */
+  readonly bareWords: readonly BareWord[]
+}
+
+export interface BareWord {
+  readonly field: string
+  readonly text: string
 }
 
 /** Functions that are forbidden because they can turn small inputs into huge outputs. */
@@ -51,7 +61,9 @@ export function compileFilterExpression(text: string, isCondition: boolean): Com
     const isExact = parts.some(
       (part) => part.type === 'value' && part.value !== null && /bigint|object/.test(typeof part.value),
     )
-    return { read, needles: requiredSubstrings(tree), isExact }
+    const columns = parts.filter((part) => part.type === 'column').sort((a, b) => a.at - b.at)
+    const names = [...new Set(columns.map(({ path }) => path.join('.')))]
+    return { read, needles: requiredSubstrings(tree), isExact, names, bareWords: parts.flatMap(bareWordsOf) }
   } catch (error) {
     if (!(error instanceof SqlError)) throw error
     throw new FilterError(error.message[0]!.toUpperCase() + error.message.slice(1))
@@ -87,10 +99,18 @@ function checkExpression(part: Expression): void {
   ) {
     throw new SqlError("keys and headers are strings. Quote the value, for example _key = '42'")
   }
-  const wrong = fixed.find((value) => typeof value === 'string' && !/^\d{4}-\d\d/.test(value))
-  if (has(/^_time$/i) && !part.name.endsWith('like') && typeof wrong === 'string') {
+  const wrong = fixed.find((value) => typeof value === 'string' && (parseTime(value)?.kind ?? 'time') === 'time')
+  if (has(/^(?:_|row)time$/i) && !part.name.endsWith('like') && typeof wrong === 'string') {
     throw new SqlError(`'${wrong}' is not a timestamp. Use the format '2026-02-14 12:00'`)
   }
+}
+
+function bareWordsOf(part: Expression): BareWord[] {
+  if (part.type !== 'call' || !COMPARISONS.includes(part.name) || part.args[0]!.type === 'value') return []
+  return part.args.slice(1).flatMap((operand) => {
+    const [, field] = /^(\p{L}[\p{L}\p{N}_]*)[\p{L}\p{N}_./-]*$/u.exec(operand.text) ?? []
+    return field === undefined || operand.type === 'value' ? [] : [{ field, text: operand.text }]
+  })
 }
 
 function requiredSubstrings(tree: Expression): string[] {

@@ -1,8 +1,8 @@
 /** Decides which records a search shows. */
-import { compileFilterExpression, FilterError } from './expression.ts'
+import { type BareWord, compileFilterExpression, FilterError } from './expression.ts'
 import { type CandidateRecord, Fields } from './fields.ts'
 import { splitFilter, withoutStrings } from './syntax.ts'
-import { substringFilter } from './text.ts'
+import { hasFieldPairs, substringFilter } from './text.ts'
 
 export type Filter = (record: CandidateRecord) => boolean
 
@@ -13,6 +13,31 @@ export function compileFilter(filter: string): Filter {
   if (condition === '') return containsText
   const matchesCondition = compileCondition(condition)
   return (record) => containsText(record) && matchesCondition(record)
+}
+
+/** How a valid filter is understood, as a sentence. */
+export function describeFilter(filter: string): string {
+  const { text, condition } = splitFilter(filter)
+  const pairs = hasFieldPairs(text) ? ', or these JSON fields at any depth' : ''
+  const names = condition === '' ? null : compileFilterExpression(condition, true).names.join(', ') || 'no field'
+  const parts = [text && `the text “${text}”${pairs}`, names && `a condition on ${names}`]
+  return `Understood as ${parts.filter(Boolean).join(', and ')}.`
+}
+
+/** Only the records can tell whether `status = failed` compares two fields, or lacks quotes. */
+export class BareWords {
+  /** The words that no record has had as a field so far. */
+  missing: readonly (BareWord & { readonly exists: Filter })[]
+
+  constructor(filter: string) {
+    const { condition } = splitFilter(filter)
+    const words = condition === '' ? [] : compileFilterExpression(condition, true).bareWords
+    this.missing = words.map((word) => ({ ...word, exists: compileCondition(`${word.field} is not null`) }))
+  }
+
+  observe(record: CandidateRecord): void {
+    if (this.missing.length > 0) this.missing = this.missing.filter(({ exists }) => !exists(record))
+  }
 }
 
 function compileCondition(condition: string): Filter {

@@ -1,6 +1,6 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { compileColumns } from './columns.ts'
-import { addCondition, pathTo } from './syntax.ts'
+import { addCondition, pathTo, withUtcOffsets } from './syntax.ts'
 
 it.each([
   [' ', 'n <> 1'],
@@ -26,3 +26,19 @@ it.each(['total', 'from', 'array', 'rowtime', '_key', "it's-", '$ref', 'order', 
     ])
   },
 )
+
+it.each([
+  ["_time >= '2027-01-03 09:00'", "_time >= '2027-01-03 09:00-05:00'"],
+  [
+    "_time between '2027-01-03' and '2027-07-03T09:00:30'",
+    "_time between '2027-01-03 00:00-05:00' and '2027-07-03 09:00:30-04:00'",
+  ],
+  ["timestamp '2027-01-03 09:00' < _time", "timestamp '2027-01-03 09:00-05:00' < _time"],
+  ["_time > '2027-01-03 09:00Z' and day = '2027-01-03'", null],
+  ["start_time > '2027-01-03' and _time > '2027-13-45'", null],
+  [`"_time > '2027-01-03'" and a = 1`, null],
+])('the times in %s get the offset of the page', (filter, expected) => {
+  vi.stubEnv('TZ', 'America/New_York')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  expect(withUtcOffsets(filter, Date.parse)).toBe(expected ?? filter)
+})

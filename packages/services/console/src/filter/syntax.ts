@@ -55,3 +55,31 @@ export function pathTo(path: string, name: string, isItem: boolean): string {
   if (!/^[\p{L}_][\p{L}\p{N}_$]*$/u.test(name)) return `${start}[${sqlString(name)}]`
   return path === '' && !RESERVED_WORDS.test(name) ? name : `${start}.${name}`
 }
+
+const LITERAL = String.raw`(?:timestamp\s*)?'[^']*'`
+const TIME = String.raw`(?<![\w.>])(?:_|row)time\b`
+/** The last alternative skips all other strings. */
+const TIME_COMPARISON = new RegExp(
+  String.raw`(${TIME}\s*(?:[<>=!]+\s*${LITERAL}|(?:not\s+)?(?:between\s+${LITERAL}\s+and\s+${LITERAL}|in\s*\([^)]*\)))|${LITERAL}\s*[<>=!]+\s*(?:_|row)time\b)|${QUOTED_PATTERN.source}`,
+  'gi',
+)
+const ZONELESS_TIME = /'(\d{4}-\d\d)(-\d\d)?(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?))?'/gi
+
+/**
+ * Adds a UTC offset to each time that is compared with `_time` and has none. Without one, a time is in UTC. With one,
+ * a link or a saved filter means the same in every zone. `toEpochMs` reads `2026-02-14T12:00` in the intended zone.
+ */
+export function withUtcOffsets(filter: string, toEpochMs: (dateTime: string) => number): string {
+  if (splitFilter(filter).condition === '') return filter
+  const withOffset = (literal: string, month: string, day = '-01', clock = '00:00'): string => {
+    const dateTime = `${month}${day}T${clock}`
+    const minutes = Math.round((Date.parse(`${dateTime}Z`) - toEpochMs(dateTime)) / 60_000)
+    if (Number.isNaN(minutes)) return literal
+    const offset = `${minutes < 0 ? '-' : '+'}${new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16)}`
+    return `'${month}${day} ${clock}${minutes === 0 ? 'Z' : offset}'`
+  }
+  return filter.replace(
+    TIME_COMPARISON,
+    (all, comparison?: string) => comparison?.replace(ZONELESS_TIME, withOffset) ?? all,
+  )
+}

@@ -15,6 +15,10 @@ export function substringFilter(text: string): (record: CandidateRecord) => bool
     headers.some((header) => header.key.toLowerCase().includes(requested) || has(header.value))
 }
 
+export function hasFieldPairs(text: string): boolean {
+  return compilePairPatterns(text).length > 0
+}
+
 const ESCAPE = /\\u([\da-f]{4})/gi
 const CHUNK_LENGTH = 64 * 1024
 

@@ -19,6 +19,7 @@ export async function* tail(
   const { topic, isCommitted, signal } = options
   const positions = new Map<number, number>()
   const undecided = new PendingOutcomes(leaders, options)
+  let initialCount: number | null = null
   let searched = 0
   let bytes = 0
   let skipped = 0
@@ -26,9 +27,11 @@ export async function* tail(
   while (!signal.aborted) {
     const decided = await undecided.decide(partition)
     const ends = await leaders.offsets(topic, partition, 'end', isCommitted)
+    initialCount ??= partition === null ? ends.offsets.size + ends.leftOut.length : Infinity
     const scans: PartitionScan[] = []
     for (const [partitionId, end] of ends.offsets) {
-      const position = positions.get(partitionId) ?? end
+      // All records of a partition that was added since the first poll are new.
+      const position = positions.get(partitionId) ?? (partitionId < initialCount ? end : 0)
       positions.set(partitionId, end)
       const begin = Math.max(position, end - MAX_RECORDS)
       skipped += begin - position

@@ -60,7 +60,7 @@ export class VolumeHistograms {
     return { from, barMs, bars: times.map((_, index) => recordsBetween(offsets[index]!, offsets[index + 1]!)) }
   }
 
-  /** The shortest time span that contains a tenth of the records. */
+  /** The shortest time span that contains 99 % of the records. A few wrong timestamps must not stretch it. */
   async #defaultBarDuration(
     topic: Topic,
     now: number,
@@ -70,7 +70,7 @@ export class VolumeHistograms {
     if (total === 0) return BAR_DURATIONS_MS[0]
     for (const size of BAR_DURATIONS_MS) {
       const begin = Math.ceil(now / size) * size - BARS * size
-      if (recordsBetween(await this.#offsetsForTime(topic, begin), ends) >= total / 10) return size
+      if (recordsBetween(await this.#offsetsForTime(topic, begin), ends) >= total * 0.99) return size
     }
     return BAR_DURATIONS_MS.at(-1)!
   }

@@ -4,8 +4,9 @@ import { isUtf8 } from 'node:buffer'
 import type { DeadLetter } from '@ottla/client'
 import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { compileColumns } from '../filter/columns.ts'
+import type { BareWord } from '../filter/expression.ts'
 import type { CandidateRecord } from '../filter/fields.ts'
-import { compileFilter } from '../filter/filter.ts'
+import { BareWords, compileFilter } from '../filter/filter.ts'
 import { TooLargeError } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
 import { sizeOfRow } from '../records/row-size.ts'
@@ -27,6 +28,8 @@ export interface SearchJob extends MaskJob, KeyWindowJob, ProtoJob {
   /** The offset range: `from` is inclusive, and `to` exclusive. */
   readonly from: number
   readonly to: number
+  /** The range of timestamps, likewise. */
+  readonly times?: { readonly from: number; readonly to: number } | null
   readonly filter: string
   readonly columns: readonly string[]
   /** True for complete keys, values and headers. Otherwise they are truncated. */
@@ -58,6 +61,10 @@ export interface SearchResult {
   readonly undecoded: string | null
   /** True if a searched record has masked fields. */
   readonly isMasked: boolean
+  /** Why the registry could not tell which fields are tagged. */
+  readonly maskFailure?: string | null
+  /** The bare words of the filter that no searched record has as a field. */
+  readonly missingWords?: readonly BareWord[]
   readonly deadLetters?: readonly DeadLetter[]
   /** The estimated memory of `deadLetters`. */
   readonly deadLetterBytes?: number
@@ -72,7 +79,8 @@ const MAX_ROW_BYTES = 8 * 1024 * 1024
 export function searchBatches(job: SearchJob, decoders: Decoders | null, masking: Masking | null = null): SearchResult {
   const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const rowIfMatching = createRowMapper(job)
+  const words = new BareWords(filter)
+  const rowIfMatching = createRowMapper(job, words)
   const records: RecordRow[] = []
   const ranks: number[] = []
   const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
@@ -135,22 +143,25 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
   }
   const times = { oldest: finiteOrNull(oldest), newest: finiteOrNull(newest) }
   const progress = { searched, usedBytes, first, next, isTruncated }
-  const result = { records, ranks, hasTransactions, undecoded, isMasked, ...progress, ...times }
+  const notes = { undecoded, isMasked, maskFailure: masking?.failure ?? null }
+  const missingWords = words.missing.map(({ field, text }) => ({ field, text }))
+  const result = { records, ranks, hasTransactions, missingWords, ...notes, ...progress, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found, deadLetterBytes: rowBytes }
 }
 
 /** The returned function returns null for a record that does not match the filter. */
-function createRowMapper({
-  filter,
-  columns,
-  isUntruncated,
-}: SearchJob): (raw: WindowedRecord, record: DecodedRecord) => RecordRow | null {
+function createRowMapper(
+  { filter, columns, isUntruncated, times }: SearchJob,
+  words: BareWords,
+): (raw: WindowedRecord, record: DecodedRecord) => RecordRow | null {
   const matches = compileFilter(filter)
   const fieldsOf = columns.length === 0 ? null : compileColumns(columns)
   return (raw, record) => {
     let problem = headerProblem(raw) ?? record.problem ?? null
     let fields: readonly (string | null)[] | undefined
     try {
+      words.observe(record)
+      if (times && (record.timestamp < times.from || record.timestamp >= times.to)) return null
       // An unreadable record cannot be filtered, so every search shows it.
       if (problem === null && !matches(record)) return null
       fields = fieldsOf?.(record)

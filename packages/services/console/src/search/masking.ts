@@ -61,6 +61,8 @@ export async function loadMaskTools(registry: ServiceAddress | null): Promise<Ma
 
 /** The masks of one job. As with `SchemaTexts`, the first pass discovers what must be loaded. */
 export class Masking {
+  /** Set once a key or value was masked only because the registry could not tell its tags. */
+  failure: string | null = null
   readonly #tools: MaskTools
   readonly #texts: SchemaTexts
   readonly #job: MaskJob
@@ -108,7 +110,10 @@ export class Masking {
     const known = named === null ? null : this.#texts.schemaOf(named, part === 'key')
     const mask = this.#maskOf(part, origin, named !== null && typeof known === 'object' && known ? named : null)
     if (mask === null) return this.#maskEntirely(part, 'these records refer to too many schemas and topics')
-    if (mask.problem !== null) return this.#maskEntirely(part, `its tags are not known: ${mask.problem}`)
+    if (mask.problem !== null) {
+      this.failure = mask.problem
+      return this.#maskEntirely(part, `its tags are not known: ${mask.problem}`)
+    }
     // The schema may have tags that the topic does not have.
     if (typeof known === 'string' && isLikelySchema(named!)) {
       return {

@@ -214,8 +214,8 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>
           {isFiltered ? 'Continue search' : 'Show more'}
         </button>
       )}
-      {!isLive && records.length > 0 && (
-        <span class="end" title="Up to 100,000 matching records, one per line">
+      {!isLive && records.length > 0 && search.value.maskFailure === null && (
+        <span class="end" title="All matching records, one per line">
           <a class="button quiet small" href={file} download="records.ndjson">
             Export JSON
           </a>
@@ -231,7 +231,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>
 function ResultCount({ search, isLive }: { readonly search: SearchState; readonly isLive: boolean }): VNode {
   const { records, searched, perSecond, skipped, isRunning, next } = search
   const isFiltered = queryParam('filter') !== ''
-  const hasMore = !isFiltered && next !== '' && !isLive && records.length > 0
+  const hasMore = next !== '' && !isLive && records.length > 0
   const found = `${formatCount(records.length)}${hasMore ? '+' : ''}`
   const noun = isFiltered ? { one: 'match', many: 'matches' } : { one: 'record', many: 'records' }
   const word = records.length === 1 && !hasMore ? noun.one : noun.many
@@ -284,7 +284,10 @@ function EmptyState({
       )}
       {(!isWhole || queryParam('filter') !== '') && (
         <p>
-          <a class="button" href={withQuery({ filter: '', start: '', at: '', partition: '', isolation: '' })}>
+          <a
+            class="button"
+            href={withQuery({ filter: '', start: '', at: '', until: '', partition: '', isolation: '' })}
+          >
             Show all records
           </a>
         </p>

@@ -15,7 +15,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const SEARCH_PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation']
+const SEARCH_PARAMETERS = ['start', 'at', 'until', 'partition', 'filter', 'columns', 'isolation']
 const DECODING_PARAMETERS = ['keyWindow', 'unmask']
 /** Prompts for the start positions that require a value. */
 const PROMPTS = new Map([
@@ -43,20 +43,25 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
   const control = useSearch(prompt === undefined && proto.parameters !== null ? searched : null, isLive, isReading)
   const { search, loadMore } = control
-  const { records, error, reached, isRunning } = search.value
+  const { records, error, reached, isRunning, maskFailure, understood } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = queryParam('record')
+  const maskText =
+    maskFailure === null
+      ? 'Tagged fields are masked, including in filters and exports.'
+      : `Records are hidden, because a request to the schema registry failed: ${maskFailure}`
   return (
     <>
-      <QueryBar topic={name} />
+      <QueryBar topic={name} repeat={() => again.value++} />
       <SavedFilters topic={name}>
         <ProtoAction decoding={proto} />
       </SavedFilters>
       <ProtoNotice decoding={proto} />
       {error !== null && <SearchFailure error={error} retry={() => again.value++} />}
-      <MaskNotice isMasked={search.value.isMasked} text="Tagged fields are masked, including in filters and exports." />
+      {understood !== null && <p class="soft gap">{understood}</p>}
+      <MaskNotice isMasked={search.value.isMasked} text={maskText} />
       <SkippedPartitionsNotice leftOut={search.value.leftOut} />
-      <UndecodedNotice reason={search.value.undecoded} />
+      <UndecodedNotice reason={maskFailure === null ? search.value.undecoded : null} />
       {hasChart() && (
         <VolumeChart path={path} records={records} reached={reached} selectedPosition={chosen} onSeek={seekTo} />
       )}
@@ -130,5 +135,5 @@ function useInfiniteScroll(loadMore: () => void, searchUrl: string, isRunning: b
 }
 
 function seekTo(time: number): void {
-  navigate(withQuery({ start: 'time', at: String(time), record: '' }))
+  navigate(withQuery({ start: 'time', at: String(time), until: '', record: '' }))
 }

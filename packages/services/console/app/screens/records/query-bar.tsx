@@ -1,6 +1,7 @@
-import type { VNode } from 'preact'
+import type { RefObject, VNode } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { GroupList } from '../../../src/api-types.ts'
+import { withUtcOffsets } from '../../../src/filter/syntax.ts'
 import { parseDateTimeInput, toDateTimeInput } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
@@ -18,28 +19,38 @@ export function hasChart(): boolean {
   return queryParam('chart') === '' ? queryParam('start') === 'time' : queryParam('chart') === 'on'
 }
 
+/** Keeps an input at the value that is in effect, which links and the back button change too, without undoing typing. */
+function useFieldValue(value: string): RefObject<HTMLInputElement | null> {
+  const field = useRef<HTMLInputElement>(null)
+  useLayoutEffect(() => {
+    field.current!.value = value
+  }, [value])
+  return field
+}
+
 /** The search controls. All their state is stored in the URL. */
-export function QueryBar({ topic }: { readonly topic: string }): VNode {
+export function QueryBar({ topic, repeat }: { readonly topic: string; readonly repeat: () => void }): VNode {
   const start = queryParam('start')
   const isLive = start === 'live'
   const search = (changes: Readonly<Record<string, string>>): void =>
     navigate(withQuery({ record: '', paused: '', ...changes }))
-  const field = useRef<HTMLInputElement>(null)
-  // A saved filter and the back button change the text, too.
-  useLayoutEffect(() => {
-    field.current!.value = queryParam('filter')
-  }, [queryParam('filter')])
+  // A time that the user types is in the page's zone. One that a link or a saved filter has without an offset is UTC.
+  const field = useFieldValue(withUtcOffsets(queryParam('filter'), (dateTime) => Date.parse(`${dateTime}Z`)))
+  const applyFilter = (): void => {
+    field.current!.value = withUtcOffsets(field.current!.value, parseDateTimeInput)
+    search({ filter: field.current!.value })
+  }
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
-    const fields = new FormData(event.currentTarget as HTMLFormElement)
-    search({ filter: fields.get('filter') as string })
+    applyFilter()
+    repeat()
   }
   return (
     <form class="query" role="search" onSubmit={submit}>
       <select
         aria-label="Start"
         value={isLive ? '' : start}
-        onChange={({ currentTarget }) => search({ start: currentTarget.value, at: '' })}
+        onChange={({ currentTarget }) => search({ start: currentTarget.value, at: '', until: '' })}
       >
         {START_POSITIONS.map(([value, label]) => (
           <option key={value} value={value}>
@@ -47,7 +58,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
           </option>
         ))}
       </select>
-      <PartitionField key={`partition ${start}`} search={search} />
+      <NumberField name="partition" label="Partition" search={search} />
       <PositionInput key={start} topic={topic} start={start} search={search} />
       <input
         class="field filter"
@@ -58,11 +69,13 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         spellcheck={false}
         autocomplete="off"
         ref={field}
-        onChange={({ currentTarget }) => search({ filter: currentTarget.value })}
+        onChange={applyFilter}
       />
+      {/* Without a submit button, Enter does nothing in a form with several inputs. */}
+      <button type="submit" hidden />
       <a
         class="button"
-        href={withQuery({ start: isLive ? '' : 'live', at: '', record: '', paused: '' })}
+        href={withQuery({ start: isLive ? '' : 'live', at: '', until: '', record: '', paused: '' })}
         aria-current={isLive}
       >
         {isLive ? 'Stop following' : 'Follow live'}
@@ -81,45 +94,47 @@ interface PositionProps {
 }
 
 function PositionInput({ topic, start, search }: PositionProps): VNode | null {
-  const at = queryParam('at')
   if (start === 'time') {
     return (
-      <input
-        class="field"
-        type="datetime-local"
-        step="1"
-        aria-label="Time"
-        defaultValue={at === '' ? '' : toDateTimeInput(Number(at))}
-        onChange={({ currentTarget: { value } }) =>
-          search({ at: value === '' ? '' : String(parseDateTimeInput(value)) })
-        }
-      />
+      <>
+        <TimeField name="at" label="Time" search={search} />
+        <TimeField name="until" label="Until" search={search} />
+      </>
     )
   }
-  if (start === 'offset') {
-    return (
-      <input
-        class="field short"
-        inputMode="numeric"
-        aria-label="Offset"
-        placeholder="Offset"
-        defaultValue={at}
-        onChange={({ currentTarget }) => search({ at: currentTarget.value.trim() })}
-      />
-    )
-  }
+  if (start === 'offset') return <NumberField name="at" label="Offset" search={search} />
   return start === 'group' ? <GroupField topic={topic} search={search} /> : null
 }
 
-function PartitionField({ search }: Pick<PositionProps, 'search'>): VNode {
+interface FieldProps extends Pick<PositionProps, 'search'> {
+  readonly name: string
+  readonly label: string
+}
+
+function TimeField({ name, label, search }: FieldProps): VNode {
+  const time = queryParam(name)
+  return (
+    <input
+      class="field"
+      type="datetime-local"
+      step="1"
+      aria-label={label}
+      title={label}
+      ref={useFieldValue(/^\d{1,14}$/.test(time) ? toDateTimeInput(Number(time)) : '')}
+      onChange={({ currentTarget: { value } }) => search({ [name]: value && String(parseDateTimeInput(value)) })}
+    />
+  )
+}
+
+function NumberField({ name, label, search }: FieldProps): VNode {
   return (
     <input
       class="field short"
       inputMode="numeric"
-      aria-label="Partition"
-      placeholder="Partition"
-      defaultValue={queryParam('partition')}
-      onChange={({ currentTarget }) => search({ partition: currentTarget.value.trim() })}
+      aria-label={label}
+      placeholder={label}
+      ref={useFieldValue(queryParam(name))}
+      onChange={({ currentTarget }) => search({ [name]: currentTarget.value.trim() })}
     />
   )
 }

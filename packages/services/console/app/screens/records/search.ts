@@ -19,6 +19,8 @@ export interface SearchState {
   readonly leftOut: readonly SkippedPartition[]
   readonly undecoded: string | null
   readonly isMasked: boolean
+  readonly maskFailure: string | null
+  readonly understood: string | null
   /** True if a found record belongs to a transaction. */
   readonly hasTransactions: boolean
   /** The continuation cursor. Empty when the search is complete. */
@@ -48,6 +50,8 @@ const INITIAL_STATE: SearchState = {
   leftOut: [],
   undecoded: null,
   isMasked: false,
+  maskFailure: null,
+  understood: null,
   hasTransactions: false,
   next: '',
   error: null,
@@ -94,6 +98,8 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
             leftOut: mergeSkipped(before.leftOut, found.leftOut),
             undecoded: before.undecoded ?? found.undecoded,
             isMasked: search.value.isMasked || found.isMasked === true,
+            maskFailure: before.maskFailure ?? found.maskFailure ?? null,
+            understood: found.understood ?? null,
             hasTransactions:
               search.value.hasTransactions || found.records.some((record) => record.transaction !== undefined),
             next,
