@@ -145,6 +145,10 @@ export const schemas: Readonly<Record<string, object>> = {
         },
         "description": "The checks that could not run, each with its reason. `problems` is complete only if there are none."
       },
+      "activeAlerts": {
+        "type": "number",
+        "description": "The number of active alerts without a delay. It includes those that cannot be checked at present."
+      },
       "readers": {
         "type": "array",
         "items": {
@@ -200,6 +204,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "isClusterDenied",
       "problems",
       "unchecked",
+      "activeAlerts",
       "readers",
       "events",
       "load",
@@ -311,7 +316,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null if it began before the console was opened."
+        "description": "When the cluster says that it began, or else when the console first saw it. null for a connector."
       }
     },
     "required": [
@@ -610,10 +615,13 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "rebalancing"
       },
       {
+        "const": "no commits"
+      },
+      {
         "const": "unknown"
       }
     ],
-    "description": "`not late yet`: the lag grows, but it is still below the limit of the group."
+    "description": "`not late yet`: the lag grows, but it is still below the limit of the group. `no commits`: the group has never committed. `unknown`: what is known of the lag shows no problem, but the rest might."
   },
   "GroupRow": {
     "type": "object",
@@ -658,6 +666,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The age of the oldest unread record. null if unknown."
       },
+      "isPartial": {
+        "type": "boolean",
+        "description": "True if the lag of a partition is unknown. `unread` and `lagMs` are then null, or lower bounds."
+      },
       "lateMs": {
         "type": "number",
         "description": "The time lag at which the group counts as behind. It is higher for groups that commit infrequently."
@@ -692,6 +704,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "topics",
       "unread",
       "lagMs",
+      "isPartial",
       "lateMs",
       "trend",
       "recent"
@@ -1452,10 +1465,26 @@ export const schemas: Readonly<Record<string, object>> = {
         "description": "The offset of the next record for the group. null if it has committed none."
       },
       "end": {
-        "$ref": "#/components/schemas/Int64"
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the leader does not respond."
       },
       "unread": {
-        "$ref": "#/components/schemas/Int64"
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null without `end`, and if the partition has records but no committed offset."
       },
       "lagMs": {
         "anyOf": [
@@ -2970,6 +2999,13 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The rule that decides."
       },
+      "exceptions": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/HostVerdict"
+        },
+        "description": "The addresses and networks within the requested ones that get the opposite answer."
+      },
       "knowsSuperUsers": {
         "type": "boolean",
         "description": "False if the console cannot know the super users, who may do everything."
@@ -2979,6 +3015,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "isAllowed",
       "reason",
       "rule",
+      "exceptions",
       "knowsSuperUsers"
     ]
   },
@@ -3096,6 +3133,17 @@ export const schemas: Readonly<Record<string, object>> = {
       "isAllowed",
       "reason",
       "rule"
+    ]
+  },
+  "HostVerdict": {
+    "type": "object",
+    "properties": {
+      "host": {
+        "type": "string"
+      }
+    },
+    "required": [
+      "host"
     ]
   },
   "UserList": {
@@ -3695,6 +3743,14 @@ export const schemas: Readonly<Record<string, object>> = {
       "isMasked": {
         "type": "boolean",
         "description": "True if the search has met records with masked fields. The filter sees only the masks."
+      },
+      "maskFailure": {
+        "type": "string",
+        "description": "Set if whole keys or values are masked, because the registry could not tell which fields are tagged."
+      },
+      "understood": {
+        "type": "string",
+        "description": "How the filter was understood, as a sentence."
       },
       "next": {
         "type": "string",
@@ -4490,13 +4546,18 @@ export const schemas: Readonly<Record<string, object>> = {
       "fired": {
         "type": "number",
         "description": "All alerts since the console began to watch."
+      },
+      "isUnknown": {
+        "type": "boolean",
+        "description": "True if the latest poll could not check the rule everywhere."
       }
     },
     "required": [
       "kind",
       "condition",
       "active",
-      "fired"
+      "fired",
+      "isUnknown"
     ]
   },
   "AlertRow": {
@@ -4525,6 +4586,10 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "null while the alert is active."
+      },
+      "isUnknown": {
+        "type": "boolean",
+        "description": "True if the latest poll could not check the problem. `text` is then the last one seen."
       }
     },
     "required": [
@@ -4532,7 +4597,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "subject",
       "text",
       "since",
-      "until"
+      "until",
+      "isUnknown"
     ]
   },
   "AuditList": {
