@@ -4,7 +4,6 @@
 export { bindingOf } from './admin/acls.ts'
 export { describeQuorum } from './admin/cluster.ts'
 export { findHangingTransactions } from './admin/hanging-transactions.ts'
-export { type LagSummary, type MeasuredLag, measureLag, summarizeLag } from './admin/measured-lag.ts'
 export { CALL_OPTIONS } from './admin/option-names.ts'
 export { partitionName } from './admin/partitions.ts'
 export { fetchShareOffsets } from './admin/share-groups.ts'

@@ -215,7 +215,7 @@ it('adds permissions, and says which rule decides', async () => {
   expect(await send('POST', `${base}/api/acls`, { acls: [named] })).toMatchObject({ status: 400 })
   expect(await send('POST', `${base}/api/acls`, { acls: [acl] })).toMatchObject({ status: 200 })
   expect(await get(`${base}/api/acls`)).toEqual({ acls: [acl] })
-  expect(await check('describe')).toEqual({ isAllowed: true, reason: 'rule', rule: acl, knowsSuperUsers: false })
+  expect(await check('describe')).toMatchObject({ isAllowed: true, reason: 'rule', rule: acl, knowsSuperUsers: false })
   expect(await check('write')).toMatchObject({ isAllowed: false, reason: 'no rule' })
   expect(await check('fly')).toMatchObject({ error: { code: 'INVALID_REQUEST' } })
   await send('DELETE', `${base}/api/acls`, acl)

@@ -2,8 +2,8 @@
 
 import { escapeControls, shellQuote } from '@ottla/base/escape'
 import type { GroupDescription, GroupMember, Kafka, PlannedOffset, ResetTarget } from '@ottla/client'
-import { type LagSummary, type MeasuredLag, measureLag, summarizeLag } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
+import type { LagSummary, MeasuredLag } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { throwIfIncomplete, UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
@@ -85,6 +85,7 @@ interface DescribedGroup {
 }
 
 async function describeWithLag(kafka: Kafka, groupId: string): Promise<DescribedGroup> {
+  const { measureLag } = await import('@ottla/platform')
   const { groups } = kafka.admin()
   return await withGroupSuggestions(kafka, groupId, async () => {
     const description = (await groups.describe(groupId))[0]!
@@ -188,6 +189,7 @@ interface LagReport {
 }
 
 async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<LagReport> {
+  const { summarizeLag } = await import('@ottla/platform')
   const { groups } = kafka.admin()
   const listed =
     requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)

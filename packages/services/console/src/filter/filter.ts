@@ -26,17 +26,21 @@ export function describeFilter(filter: string): string {
 
 /** Only the records can tell whether `status = failed` compares two fields, or lacks quotes. */
 export class BareWords {
-  /** The words that no record has had as a field so far. */
-  missing: readonly (BareWord & { readonly exists: Filter })[]
+  #missing: readonly (readonly [word: BareWord, isField: Filter])[]
 
   constructor(filter: string) {
     const { condition } = splitFilter(filter)
     const words = condition === '' ? [] : compileFilterExpression(condition, true).bareWords
-    this.missing = words.map((word) => ({ ...word, exists: compileCondition(`${word.field} is not null`) }))
+    this.#missing = words.map((word) => [word, compileCondition(`${word.field} is not null`)])
+  }
+
+  /** The words that no record has had as a field so far. */
+  get missing(): BareWord[] {
+    return this.#missing.map(([word]) => word)
   }
 
   observe(record: CandidateRecord): void {
-    if (this.missing.length > 0) this.missing = this.missing.filter(({ exists }) => !exists(record))
+    if (this.#missing.length > 0) this.#missing = this.#missing.filter(([, isField]) => !isField(record))
   }
 }
 

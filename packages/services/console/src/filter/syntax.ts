@@ -56,13 +56,9 @@ export function pathTo(path: string, name: string, isItem: boolean): string {
   return path === '' && !RESERVED_WORDS.test(name) ? name : `${start}.${name}`
 }
 
-const LITERAL = String.raw`(?:timestamp\s*)?'[^']*'`
-const TIME = String.raw`(?<![\w.>])(?:_|row)time\b`
-/** The last alternative skips all other strings. */
-const TIME_COMPARISON = new RegExp(
-  String.raw`(${TIME}\s*(?:[<>=!]+\s*${LITERAL}|(?:not\s+)?(?:between\s+${LITERAL}\s+and\s+${LITERAL}|in\s*\([^)]*\)))|${LITERAL}\s*[<>=!]+\s*(?:_|row)time\b)|${QUOTED_PATTERN.source}`,
-  'gi',
-)
+/** `_time` with the literals that follow it, or a literal before it. The last alternatives skip all other strings. */
+const TIME_COMPARISON =
+  /((?<![\w.])(?<!->)(?:_|row)time\s*(?:[<>=!]+\s*(?:timestamp\s*)?'[^']*'|(?:not\s+)?(?:between(?:(?:\s+and)?(?:\s+timestamp)?\s*'[^']*'){2}|in\s*\([^)]*\)))|'[^']*'\s*[<>=!]+\s*(?:_|row)time\b)|"(?:[^"\\]|\\.)*"|'[^']*'|`[^`]*`/gi
 const ZONELESS_TIME = /'(\d{4}-\d\d)(-\d\d)?(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?))?'/gi
 
 /**

@@ -84,8 +84,7 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
   const records: RecordRow[] = []
   const ranks: number[] = []
   const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
-  let searched = 0
-  let usedBytes = 0
+  let [searched, usedBytes] = [0, 0]
   let first: number | null = null
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
@@ -144,8 +143,7 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
   const times = { oldest: finiteOrNull(oldest), newest: finiteOrNull(newest) }
   const progress = { searched, usedBytes, first, next, isTruncated }
   const notes = { undecoded, isMasked, maskFailure: masking?.failure ?? null }
-  const missingWords = words.missing.map(({ field, text }) => ({ field, text }))
-  const result = { records, ranks, hasTransactions, missingWords, ...notes, ...progress, ...times }
+  const result = { records, ranks, hasTransactions, missingWords: words.missing, ...notes, ...progress, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found, deadLetterBytes: rowBytes }
 }
 

@@ -45,6 +45,7 @@ export interface MaskJob extends Pick<MaskSource, 'declaredSubjects'> {
 export interface MaskTools {
   readonly library: typeof Library
   readonly masks: Masks
+  readonly hasRegistry: boolean
 }
 
 /** Without a registry, only a topic that has a subject anyway can have tags. */
@@ -56,7 +57,8 @@ export function needsMasks({ topic, isUnmasked, declaredSubjects }: MaskJob, has
 export async function loadMaskTools(registry: ServiceAddress | null): Promise<MaskTools> {
   const library = await import('@ottla/schema')
   const connection = registry === null ? NO_REGISTRY : registryConnection(registry, TIMEOUT_MS)
-  return { library, masks: new library.Masks(new library.RegistryClient(connection), () => performance.now()) }
+  const masks = new library.Masks(new library.RegistryClient(connection), () => performance.now())
+  return { library, masks, hasRegistry: registry !== null }
 }
 
 /** The masks of one job. As with `SchemaTexts`, the first pass discovers what must be loaded. */
@@ -111,7 +113,7 @@ export class Masking {
     const mask = this.#maskOf(part, origin, named !== null && typeof known === 'object' && known ? named : null)
     if (mask === null) return this.#maskEntirely(part, 'these records refer to too many schemas and topics')
     if (mask.problem !== null) {
-      this.failure = mask.problem
+      if (this.#tools.hasRegistry) this.failure = mask.problem
       return this.#maskEntirely(part, `its tags are not known: ${mask.problem}`)
     }
     // The schema may have tags that the topic does not have.

@@ -1,6 +1,6 @@
 /** Classifies the health of a group. */
 
-import { summarizeLag } from '@ottla/client/internal'
+import { summarizeLag } from '@ottla/platform'
 import type { GroupStatus } from '../api-types.ts'
 import type { History } from './history.ts'
 import type { GroupState } from './snapshot.ts'

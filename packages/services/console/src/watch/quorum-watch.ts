@@ -15,8 +15,9 @@ export class QuorumWatch {
     this.#isRefreshing = true
     try {
       // Each denial goes to the audit log, so one broker is asked first.
-      if (this.results[0]?.status === 'unknown' && storage.failures.size > 0)
+      if (this.results[0]?.status === 'unknown' && storage.failures.size > 0) {
         await probeQuorum(kafka.engine, storage.brokers[0]!)
+      }
       const probes = await Promise.all(storage.brokers.map((id) => probeQuorum(kafka.engine, id)))
       // A broker that has died in the meantime is not cut off.
       const unresponsive = await liveness.findUnresponsive(storage.brokers)

@@ -16,8 +16,7 @@ import {
   type TopicInfo,
   type TopicPartition,
 } from '@ottla/client'
-import { type MeasuredLag, measureLag } from '@ottla/client/internal'
-import { OutOfSyncReplicas } from '@ottla/platform'
+import { type MeasuredLag, measureLag, OutOfSyncReplicas } from '@ottla/platform'
 import type { LivenessProbe, ProbeFailure } from '../brokers/liveness-probe.ts'
 
 export interface ClusterSnapshot {

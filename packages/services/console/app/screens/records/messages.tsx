@@ -46,10 +46,6 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const { records, error, reached, isRunning, maskFailure, understood } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = queryParam('record')
-  const maskText =
-    maskFailure === null
-      ? 'Tagged fields are masked, including in filters and exports.'
-      : `Records are hidden, because a request to the schema registry failed: ${maskFailure}`
   return (
     <>
       <QueryBar topic={name} repeat={() => again.value++} />
@@ -59,7 +55,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
       <ProtoNotice decoding={proto} />
       {error !== null && <SearchFailure error={error} retry={() => again.value++} />}
       {understood !== null && <p class="soft gap">{understood}</p>}
-      <MaskNotice isMasked={search.value.isMasked} text={maskText} />
+      <MaskNotice isMasked={search.value.isMasked} text={describeMasks(maskFailure)} />
       <SkippedPartitionsNotice leftOut={search.value.leftOut} />
       <UndecodedNotice reason={maskFailure === null ? search.value.undecoded : null} />
       {hasChart() && (
@@ -94,6 +90,11 @@ export function Messages({ name }: { readonly name: string }): VNode {
       </div>
     </>
   )
+}
+
+function describeMasks(failure: string | null): string {
+  if (failure === null) return 'Tagged fields are masked, including in filters and exports.'
+  return `Records are hidden, because a request to the schema registry failed: ${failure}`
 }
 
 interface SearchFailureProps {

@@ -19,7 +19,7 @@ export function hasChart(): boolean {
   return queryParam('chart') === '' ? queryParam('start') === 'time' : queryParam('chart') === 'on'
 }
 
-/** Keeps an input at the value that is in effect, which links and the back button change too, without undoing typing. */
+/** Keeps an input at the value in effect, which links and the back button change too, without undoing typing. */
 function useFieldValue(value: string): RefObject<HTMLInputElement | null> {
   const field = useRef<HTMLInputElement>(null)
   useLayoutEffect(() => {

@@ -1,8 +1,8 @@
 /** Separates the lag that is known from the lag that is not, for the console and the CLI. */
-import { KafkaError } from '../errors.ts'
-import type { Groups } from './groups.ts'
-import type { GroupPartition, PartitionLag } from './lag.ts'
-import type { AdminCallOptions } from './partial.ts'
+import { type Admin, type AdminCallOptions, KafkaError, type PartitionLag } from '@ottla/client'
+
+type Groups = Admin['groups']
+type GroupPartition = Parameters<Groups['lagOf']>[0][number]
 
 export interface MeasuredLag extends Omit<PartitionLag, 'start' | 'end' | 'lag'> {
   /** null if the leader has not reported the offsets. */
