@@ -124,7 +124,9 @@ export function RecordList({ control, isLive, selectedPosition, file }: ListProp
   const isLoading = hasNoProgress && isRunning && !isLive
   return (
     <div class="list" onClick={openRow}>
-      {(isRunning || !hasNoProgress) && <Progress control={control} isLive={isLive} file={file} />}
+      {(isRunning || !hasNoProgress) && error?.code !== 'INVALID_FILTER' && (
+        <Progress control={control} isLive={isLive} file={file} />
+      )}
       {isCommitted() && (
         <p class="soft isolation">Aborted records are hidden. Each partition ends before its first open transaction.</p>
       )}
