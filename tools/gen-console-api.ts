@@ -9,6 +9,7 @@ const FILES = [
   'api-types.ts',
   'record-types.ts',
   'operation-types.ts',
+  'plan-types.ts',
   'schema-types.ts',
   'team-types.ts',
   'flow-types.ts',

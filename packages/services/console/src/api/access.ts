@@ -13,7 +13,7 @@ import { completeChange } from './topics.ts'
 
 const NewAcls = jsonObject({ acls: v.array(AclBody) })
 const nonEmptyString = v.pipe(v.string(), v.nonEmpty('must not be empty'))
-const NewUser = jsonObject({ name: nonEmptyString, password: nonEmptyString })
+const NewUser = jsonObject({ name: nonEmptyString, password: nonEmptyString, exists: v.nullish(v.boolean()) })
 
 export const accessRoutes: readonly Route[] = [
   {
@@ -99,13 +99,16 @@ export const accessRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/users',
     permission: 'administer',
-    summary: 'Adds the user `name` with `password`, or changes the password',
+    summary:
+      'Adds the user `name` with `password`, or changes the password. With `exists: false` it only adds, and with `exists: true` it only changes',
     responseType: 'Done',
     body: NewUser,
     run: async (call) => {
-      const { name, password } = validateInput(NewUser, call.body)
+      const { name, password, exists } = validateInput(NewUser, call.body)
       const { users } = call.kafka.admin()
       const old = (await users.list()).find((user) => user.name === name)?.credentials ?? []
+      if (exists === false && old.length > 0) throw new ApiError(409, 'ALREADY_EXISTS', `user "${name}" already exists`)
+      if (exists && old.length === 0) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `user "${name}" does not exist`)
       // Clients choose the mechanism, so the old password must not stay valid for one of them.
       const mechanisms = new Set([...old.map(({ mechanism }) => mechanism), 'scram-sha-512' as const])
       for (const mechanism of mechanisms) await users.setPassword(name, { password, mechanism })

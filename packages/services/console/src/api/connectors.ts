@@ -12,7 +12,8 @@ import { rootCause } from '../connect/reason.ts'
 import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
 import type { ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
 import { SettingsChange, stringMap } from '../http/fields.ts'
-import { ApiError, type Call, type Route } from '../http/route.ts'
+import { ApiError, type Call, type Preview, type Route } from '../http/route.ts'
+import { changedSettings } from './settings.ts'
 import { completeChange } from './topics.ts'
 
 type Config = Readonly<Record<string, string>>
@@ -113,13 +114,12 @@ export const connectorRoutes: readonly Route[] = [
       'Changes settings of a connector: `set` contains new values, `reset` names settings to restore to their defaults. The connector restarts',
     responseType: 'Settings',
     body: SettingsChange,
+    plan: planSettings,
     run: async (call) => {
       const { set, reset } = validateInput(SettingsChange, call.body)
-      const old = Object.entries(await fetchConfig(call)).filter(([name]) => !reset.includes(name))
-      const config = { ...Object.fromEntries(old), ...set }
       await requireWorker(call).request('connector', `${pathOf(call)}/config`, {
         method: 'PUT',
-        body: config,
+        body: await changedConfig(call),
         signal: call.signal,
       })
       const changes = [...Object.keys(set), ...reset].join(', ')
@@ -186,6 +186,24 @@ function pathOf(call: Call): string {
 
 async function fetchConfig(call: Call): Promise<Config> {
   return await requireWorker(call).get('config', `${pathOf(call)}/config`, call.signal)
+}
+
+async function changedConfig(call: Call): Promise<Config> {
+  const { set, reset } = validateInput(SettingsChange, call.body)
+  const kept = Object.entries(await fetchConfig(call)).filter(([name]) => !reset.includes(name))
+  return { ...Object.fromEntries(kept), ...set }
+}
+
+/** Validates the whole configuration, because its settings depend on each other. */
+async function planSettings(call: Call): Promise<Preview> {
+  const [current, config] = await Promise.all([fetchSettings(call), changedConfig(call)])
+  const settings = changedSettings(call, current, 'connector')
+  if (settings.length === 0) return { warnings: ['The settings would not change.'] }
+  const fields = await validateConfig(call, { worker: requireWorker(call), name: config['connector.class']! }, config)
+  const warnings = fields.flatMap(({ definition, value }) =>
+    value.errors.map((error) => `${definition.name}: ${error}`),
+  )
+  return warnings.length > 0 ? { warnings } : { settings, effects: ['The connector restarts.'], basis: settings }
 }
 
 async function listConnectors(call: Call): Promise<ConnectorList> {

@@ -3,11 +3,11 @@
 import { jsonObject, validateInput } from '@ottla/http'
 import * as v from 'valibot'
 import { openDeadLetterSource } from '../failures/read.ts'
-import { redrive } from '../failures/redrive.ts'
+import { planRedrive, type RedriveRequest, redrive } from '../failures/redrive.ts'
 import { authorizeTopic } from '../http/authorize.ts'
 import { flagField, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
-import type { Failures, RedriveProgress, TopicReaders } from '../record-types.ts'
+import type { Failures, TopicReaders } from '../record-types.ts'
 import { UNMASK_PARAMETER } from '../records/unmask.ts'
 
 const RedriveBody = jsonObject({
@@ -51,12 +51,16 @@ export const failureRoutes: readonly Route[] = [
     query: UNMASK_PARAMETER,
     responseType: 'RedriveProgress',
     isStream: true,
-    run: runRedrive,
+    body: RedriveBody,
+    plan: async (call) => await planRedrive(call, await authorizeRedrive(call)),
+    run: async function* (call) {
+      yield* redrive(call, await authorizeRedrive(call))
+    },
   },
 ]
 
-async function* runRedrive(call: Call): AsyncGenerator<RedriveProgress> {
-  const options = validateInput(RedriveBody, call.body)
-  if (options.toOriginal !== null) await authorizeTopic(call, options.toOriginal, 'change')
-  yield* redrive(call, call.path['topic']!, options)
+async function authorizeRedrive(call: Call): Promise<RedriveRequest> {
+  const request = validateInput(RedriveBody, call.body)
+  if (request.toOriginal !== null) await authorizeTopic(call, request.toOriginal, 'change')
+  return request
 }

@@ -6,6 +6,7 @@ import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { decodeGroupSegment } from '../http/group-path.ts'
+import { countOf } from '../http/plan.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { groupTrend, totalLag } from '../watch/group-status.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
@@ -84,6 +85,12 @@ export const groupRoutes: readonly Route[] = [
     permission: 'write',
     summary: 'Deletes an empty group and its offsets',
     responseType: 'Done',
+    plan: async ({ watcher, path }) => {
+      const { groupId, members, topics } = requireGroup(await watcher.latest(), decodeGroupSegment(path['group']!))
+      if (members.length > 0) return { warnings: [`Stop its ${countOf(members.length, 'member')} first.`] }
+      const effects = [`Deletes the group and its offsets in ${countOf(topics.length, 'topic')}.`]
+      return { effects, confirmation: groupId, basis: topics.toSorted() }
+    },
     run: async (call) => {
       const group = decodeGroupSegment(call.path['group']!)
       await call.kafka.admin().groups.delete(group)

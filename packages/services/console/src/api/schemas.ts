@@ -5,8 +5,9 @@ import { jsonObject, validateInput } from '@ottla/http'
 import { fetchTopicRights } from '@ottla/platform'
 import * as v from 'valibot'
 import { authorize } from '../http/authorize.ts'
-import { integerField, optionalString } from '../http/fields.ts'
+import { integerField, optionalInteger, optionalString } from '../http/fields.ts'
 import { denialOf } from '../http/permissions.ts'
+import { countOf } from '../http/plan.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
@@ -22,6 +23,7 @@ const SchemaBody = jsonObject({
   type: v.string(),
   text: v.string(),
   references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integerField })), []),
+  latestVersion: optionalInteger,
 })
 
 export const schemaRoutes: readonly Route[] = [
@@ -81,6 +83,14 @@ export const schemaRoutes: readonly Route[] = [
     permission: 'write',
     summary: 'Deletes all versions of a subject. Their ids remain valid, so consumers can still read old records',
     responseType: 'Done',
+    plan: withPermission('WRITE', async (subjects, { path }) => {
+      const { subject, versions } = await subjects.page(path['subject']!)
+      return {
+        effects: [`Deletes ${countOf(versions.length, 'version')}.`],
+        confirmation: subject.name,
+        basis: versions,
+      }
+    }),
     run: withPermission('WRITE', async (subjects, call) => {
       const subject = call.path['subject']!
       if (denialOf('administer', call.access) !== null && (await subjects.hasContract(subject))) {
@@ -103,13 +113,19 @@ export const schemaRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/schemas/{subject}/versions',
     permission: 'write',
-    summary: `Registers ${NEW_SCHEMA_DOC}`,
+    summary: `Registers ${NEW_SCHEMA_DOC}. Fails with STALE_PLAN if \`latestVersion\` is set and the subject has another one. A new subject has 0`,
     responseType: 'Done',
     body: SchemaBody,
     run: withPermission('WRITE', async (subjects, call) => {
       const subject = call.path['subject']!
       if (denialOf('administer', call.access) !== null && (await subjects.isEncrypted(subject))) {
         authorize(call, 'administer', `A new version of ${subject} decides which fields are encrypted`)
+      }
+      const expected = validateInput(SchemaBody, call.body).latestVersion
+      const latest = expected === null ? null : ((await subjects.newest(subject))?.version ?? 0)
+      if (latest !== expected) {
+        const cause = expected === 0 ? 'already exists' : `has changed since version ${expected}`
+        throw new ApiError(409, 'STALE_PLAN', `The subject ${subject} ${cause}, so nothing was registered`)
       }
       await subjects.register(subject, newSchema(call.body))
       return await completeChange(call, 'schema registered', { subject })

@@ -1,11 +1,14 @@
 /** The settings of topics, groups and brokers, with their origin. */
 
+import { isSecretName } from '@ottla/base'
 import type { ConfigResource } from '@ottla/client'
 import { validateInput } from '@ottla/http'
 import type { Settings } from '../api-types.ts'
 import { SettingsChange } from '../http/fields.ts'
 import { decodeGroupSegment } from '../http/group-path.ts'
-import { ApiError, type Call, type Route } from '../http/route.ts'
+import { ApiError, type Call, type Preview, type Route } from '../http/route.ts'
+import type { PlannedSetting } from '../plan-types.ts'
+import { describeRetentionLoss, fetchTopicId } from './topic-plans.ts'
 import { completeChange } from './topics.ts'
 
 /** A broker that hangs must not keep the page waiting. */
@@ -33,6 +36,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       summary: `Changes settings of a ${type}: \`set\` contains new values, \`reset\` names settings to restore to their defaults`,
       responseType: 'Settings',
       body: SettingsChange,
+      plan: async (call) => await planSettings(call, resourceOf(call)),
       run: async (call) => {
         const { set, reset } = validateInput(SettingsChange, call.body)
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })
@@ -45,6 +49,28 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
     },
   ]
 })
+
+/** Leaves out what would stay the same. `owner` is the origin of the settings that the resource has itself. */
+export function changedSettings({ body }: Call, { entries }: Settings, owner: string): PlannedSetting[] {
+  const { set, reset } = validateInput(SettingsChange, body)
+  return [...Object.entries(set), ...reset.map((name) => [name, null] as const)].flatMap(([name, after]) => {
+    const { value = '', origin, isSecret = isSecretName(name) } = entries.find((entry) => entry.name === name) ?? {}
+    if (after === null ? origin !== owner : origin === owner && after === value) return []
+    return { name, before: isSecret ? null : (value ?? ''), after: isSecret ? null : after, isReset: after === null }
+  })
+}
+
+async function planSettings(call: Call, resource: ConfigResource): Promise<Preview> {
+  const { type, name } = resource
+  const current = await fetchSettings(call, resource)
+  const settings = changedSettings(call, current, type === 'broker' ? 'dynamic-broker' : type)
+  if (settings.length === 0) return { warnings: ['The settings would not change.'] }
+  await call.kafka.admin().configs.change(resource, validateInput(SettingsChange, call.body), { validateOnly: true })
+  const cleanupPolicy = current.entries.find((entry) => entry.name === 'cleanup.policy')?.value ?? null
+  const loss = await describeRetentionLoss(call, settings, cleanupPolicy)
+  const basis = [settings, type === 'topic' && (await fetchTopicId(call))]
+  return { settings, basis, ...(loss !== null && { warnings: [loss], confirmation: name }) }
+}
 
 async function fetchSettings({ kafka, watcher, signal }: Call, resource: ConfigResource): Promise<Settings> {
   const isBroker = resource.type === 'broker'

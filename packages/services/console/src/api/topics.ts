@@ -9,6 +9,7 @@ import { type ClusterSnapshot, fetchOffsets, outOfSyncReplicas, type TopicState 
 import type { Watcher } from '../watch/watcher.ts'
 import { refuseInexact } from './impact.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
+import { planPurge, planTopicDeletion, purgeBounds } from './topic-plans.ts'
 
 const OFFSETS_TIMEOUT_MS = 500
 
@@ -92,6 +93,7 @@ export const topicRoutes: readonly Route[] = [
     permission: 'write',
     summary: 'Deletes a topic with all its records',
     responseType: 'Done',
+    plan: planTopicDeletion,
     run: async (call) => {
       const topic = call.path['topic']!
       await call.kafka.admin().topics.delete(topic)
@@ -106,33 +108,20 @@ export const topicRoutes: readonly Route[] = [
       'Deletes all records of a topic, or only those in `partition` that precede the offset `before`. The topic is kept',
     responseType: 'Done',
     body: RecordsToDelete,
+    plan: async (call) => await planPurge(call, await purgeBounds(call, purgedPartition(call))),
     run: async (call) => {
       const topic = call.path['topic']!
-      const given = validateInput(RecordsToDelete, call.body)
-      if (given.partition !== null || given.before !== null) return await deleteOldRecords(call, topic)
-      // The latest snapshot may lack new partitions.
-      await call.watcher.refresh()
-      const { info } = requireTopic(await call.watcher.latest(), topic)
-      const all = info.partitions.map(({ index: partition }) => ({ topic, partition, offset: -1 }))
-      await call.kafka.admin().topics.deleteRecords(all)
-      return await completeChange(call, 'records deleted', { topic })
+      const only = purgedPartition(call)
+      const bounds = (await purgeBounds(call, only)).map((offset, partition) => ({ topic, partition, offset }))
+      await call.kafka.admin().topics.deleteRecords(only === null ? bounds : bounds[only.partition]!)
+      return await completeChange(call, 'records deleted', { topic, ...only })
     },
   },
 ]
 
-async function deleteOldRecords(call: Call, topic: string): Promise<object> {
-  const { partition, before: offset } = validateInput(DeleteOldRecordsBody, call.body)
-  const admin = call.kafka.admin()
-  const [end] = await admin.offsets.list({ topic, partition }, 'end')
-  if (offset > end!.offset) {
-    throw new ApiError(
-      400,
-      'OFFSET_OUT_OF_RANGE',
-      `Partition ${partition} ends at offset ${end!.offset}, so nothing was deleted.`,
-    )
-  }
-  await admin.topics.deleteRecords({ topic, partition, offset })
-  return await completeChange(call, 'records deleted', { topic, partition, before: offset })
+function purgedPartition({ body }: Call): v.InferOutput<typeof DeleteOldRecordsBody> | null {
+  const { partition, before } = validateInput(RecordsToDelete, body)
+  return partition === null && before === null ? null : validateInput(DeleteOldRecordsBody, body)
 }
 
 /** Logs a change and refreshes the snapshot, so that the next response reflects it. */

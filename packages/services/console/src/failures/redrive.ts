@@ -1,12 +1,14 @@
-/** Runs the client's redrive, and reports its progress. */
+/** Previews and runs the client's redrive. */
 import { settledWithin } from '@ottla/base'
-import type { DeadLetter, RedriveResult } from '@ottla/client'
+import type { DeadLetter, RedriveOptions, RedriveResult } from '@ottla/client'
 import { normalizeReason } from '@ottla/client/dead-letter-headers'
-import type { Call } from '../http/route.ts'
+import { countBefore, describeRecords, fetchTopicId } from '../api/topic-plans.ts'
+import { countOf } from '../http/plan.ts'
+import type { Call, Preview } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
 import { openDeadLetterSource } from './read.ts'
 
-interface RedriveRequest {
+export interface RedriveRequest {
   /** null for all records. */
   readonly only: Pick<FailureReason, 'group' | 'origin' | 'reason'> | null
   readonly toOriginal: string | null
@@ -16,29 +18,82 @@ interface RedriveRequest {
 }
 
 const PROGRESS_INTERVAL_MS = 200
+const MAX_LISTED_REASONS = 10
 
-export async function* redrive(call: Call, topic: string, choice: RedriveRequest): AsyncGenerator<RedriveProgress> {
-  const { kafka, clock, logger, signal } = call
-  const { only, toOriginal, perSecond } = choice
-  const isChosen = (letter: DeadLetter): boolean =>
-    only === null ||
-    (letter.group === only.group && letter.origin === only.origin && normalizeReason(letter) === only.reason)
+/** Records that arrive after `ends` are neither redriven nor deleted. */
+async function select(call: Call, { only, toOriginal }: RedriveRequest): Promise<[RedriveOptions, readonly number[]]> {
+  const { kafka, path, signal } = call
   const source = await openDeadLetterSource(call, { isCopying: true })
-  // Records that arrive after this moment may be missed by the redrive, so they are not deleted.
-  const present = await kafka.admin().offsets.ranges(topic, { signal })
+  const present = await kafka.admin().offsets.ranges(path['topic']!, { signal })
+  const ends = call.ends ?? present.sort((a, b) => a.partition - b.partition).map(({ to }) => to)
+  const filter = (letter: DeadLetter): boolean =>
+    letter.offset < (ends[letter.partition] ?? 0) &&
+    (only === null ||
+      (letter.group === only.group && letter.origin === only.origin && normalizeReason(letter) === only.reason))
+  return [{ filter, source, signal, ...(toOriginal !== null && { toOriginal }) }, ends]
+}
+
+function deletes({ delete: isRequested, only }: RedriveRequest, { skipped }: RedriveResult): boolean {
+  return isRequested && only === null && skipped.length === 0
+}
+
+export async function planRedrive(call: Call, request: RedriveRequest): Promise<Preview> {
+  const topic = call.path['topic']!
+  const [options, ends] = await select(call, request)
+  const reasons = new Set<string>()
+  const filter = (letter: DeadLetter): boolean => {
+    const isSelected = options.filter!(letter)
+    if (isSelected && reasons.size <= MAX_LISTED_REASONS) reasons.add(normalizeReason(letter) ?? 'unknown')
+    return isSelected
+  }
+  const result = await call.kafka.admin().deadLetters.redrive(topic, { ...options, filter, dryRun: true })
+  const effects = result.targets.map(({ topic, group, records }) => {
+    return `Sends ${countOf(records, 'record')} to ${group === null ? `topic ${topic}` : `group ${group}`}.`
+  })
+  const listed = [...reasons].map((reason, index) => (index < MAX_LISTED_REASONS ? reason : 'others'))
+  if (effects.length > 0) effects.push(`Failure reasons: ${listed.join('; ')}`)
+  const deleted = deletes(request, result) ? await countBefore(call, ends) : 0
+  if (deleted > 0) {
+    effects.push(`Then deletes ${describeRecords(deleted)} from ${topic}, including any redriven earlier.`)
+  }
+  const warnings = [
+    ...(await receiverWarnings(call, result)),
+    ...result.skipped.map(({ records, reason }) => `${countOf(records, 'record')} cannot be redriven. ${reason}.`),
+    ...(request.delete && result.skipped.length > 0 ? ['No records will be deleted, because some stay pending.'] : []),
+    ...(reasons.size === 0 ? ['None of these records is still pending.'] : []),
+  ]
+  const basis = [await fetchTopicId(call), result.targets, warnings]
+  return { effects, warnings, confirmation: deleted > 0 ? topic : null, basis, ends }
+}
+
+async function receiverWarnings({ kafka, signal }: Call, { targets }: RedriveResult): Promise<string[]> {
+  const { groups, deadLetters } = kafka.admin()
+  const original = targets.find(({ group }) => group === null)?.topic
+  if (original !== undefined) {
+    const names = (await deadLetters.groupsOf(original, { signal })).join(', ') || 'none visible to you'
+    return [`Every group that consumes ${original} receives them again, including those that did not fail: ${names}`]
+  }
+  const existing = new Set<string | null>((await groups.list({ signal })).map(({ groupId }) => groupId))
+  return targets
+    .filter(({ group }) => !existing.has(group))
+    .map(({ group }) => `Group ${group!} does not exist or is hidden from you, so its records may never be read.`)
+}
+
+export async function* redrive(call: Call, request: RedriveRequest): AsyncGenerator<RedriveProgress> {
+  const { kafka, clock, logger } = call
+  const { perSecond } = request
+  const topic = call.path['topic']!
+  const [options, ends] = await select(call, request)
   let result: RedriveResult = { redriven: 0, targets: [], skipped: [] }
   let isRunning = true
   const work = kafka
     .admin()
     .deadLetters.redrive(topic, {
-      filter: isChosen,
-      ...(toOriginal === null ? {} : { toOriginal }),
+      ...options,
       ...(perSecond === null ? {} : { perSecond: Math.max(1, perSecond) }),
-      source,
       onProgress: (now) => {
         result = now
       },
-      signal,
     })
     // This also runs if the caller disconnects.
     .finally(() => {
@@ -51,9 +106,7 @@ export async function* redrive(call: Call, topic: string, choice: RedriveRequest
     yield { redriven: result.redriven, skipped: result.skipped, deleted: false, isDone: false }
   }
   const { redriven, skipped } = await work
-  const deleted = choice.delete && only === null && skipped.length === 0
-  if (deleted) {
-    await kafka.admin().topics.deleteRecords(present.map(({ partition, to }) => ({ topic, partition, offset: to })))
-  }
+  const deleted = deletes(request, await work)
+  if (deleted) await kafka.admin().topics.deleteRecords(ends.map((offset, partition) => ({ topic, partition, offset })))
   yield { redriven, skipped, deleted, isDone: true }
 }

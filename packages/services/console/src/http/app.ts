@@ -18,6 +18,7 @@ import type { ApiFailure, Role } from '../api-types.ts'
 import { authorizeRoute } from './authorize.ts'
 import { SECURITY_HEADERS } from './headers.ts'
 import { sendPage } from './pages.ts'
+import { confirmPlan, previewPlan } from './plan.ts'
 import { ApiError, type Call, type Route, StatementError } from './route.ts'
 
 /** No route needs more, and deeper values would overflow the stack of `JSON.stringify`. */
@@ -71,16 +72,19 @@ export function consoleApp(
     const { method, path } = route
     // The route table uses OpenAPI's path syntax.
     app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {
+      const query = new URL(c.req.url).searchParams
+      const isPreview = method !== 'GET' && query.has('preview')
       const call: Call = {
         ...createContext(c.env),
-        onChange: c.env.onChange ?? (() => {}),
+        onChange: (isPreview ? undefined : c.env.onChange) ?? (() => {}),
         path: c.req.param(),
-        query: new URL(c.req.url).searchParams,
+        query,
         body: method === 'GET' ? undefined : await readJsonBody(c),
         signal: closeSignal(c),
       }
       await authorizeRoute(call, route)
-      const result = route.run(call)
+      if (isPreview) return json(200, await previewPlan(call, route))
+      const result = route.run(await confirmPlan(call, route))
       return Symbol.asyncIterator in result
         ? await streamResponse(result[Symbol.asyncIterator]())
         : json(200, await result)

@@ -15,6 +15,7 @@ import type { Demo } from '../demo/demo.ts'
 import type { DeclaredTopics } from '../flow/declared.ts'
 import type { TaggedTopics } from '../flow/tagged-topics.ts'
 import type { ReassignmentRunner } from '../moves/runner.ts'
+import type { Plan } from '../plan-types.ts'
 import type { Leaders } from '../records/leaders.ts'
 import type { ProtoUploads } from '../records/proto-uploads.ts'
 import type { SearchLimit } from '../records/search-limit.ts'
@@ -84,6 +85,15 @@ export interface Call {
   readonly body: unknown
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
+  /** The bounds of the plan that this request confirms. */
+  readonly ends?: Preview['ends']
+}
+
+export interface Preview extends Partial<Omit<Plan, 'token'>> {
+  /** The facts that must be the same when the plan is confirmed, as JSON. */
+  readonly basis?: unknown
+  /** The change covers only the records before these offsets, which are indexed by partition. */
+  readonly ends?: readonly number[]
 }
 
 export type Route = RouteDefinition & ({ readonly operationId?: never } | TypedOperation)
@@ -101,6 +111,8 @@ interface RouteDefinition extends RouteSpec {
   readonly isStream?: boolean
   /** An async iterable is streamed as NDJSON. Its string items are sent verbatim, as CSV lines. */
   readonly run: (call: Call) => Promise<object> | AsyncIterable<object | string>
+  /** Describes what `run` would do. Both must respect the call's `ends`. */
+  readonly plan?: (call: Call) => Promise<Preview>
 }
 
 /** An error that the user can correct. */

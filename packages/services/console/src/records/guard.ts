@@ -11,7 +11,8 @@ export function guardRecords(route: Route): Route {
           yield* route.run(call) as AsyncIterable<object | string>
         }
       : (call) => checkTopic(call).then(() => route.run(call))
-  return { ...route, run } as Route
+  const plan = route.plan && ((call: Call) => checkTopic(call).then(() => route.plan!(call)))
+  return { ...route, run, plan } as Route
 }
 
 async function checkTopic(call: Call): Promise<void> {

@@ -1,0 +1,110 @@
+/** Previews the changes that delete a topic's records. */
+import type { OffsetPosition } from '@ottla/client'
+import { countOf } from '../http/plan.ts'
+import { ApiError, type Call, type Preview } from '../http/route.ts'
+import type { PlannedSetting } from '../plan-types.ts'
+import { sum } from '../watch/watcher.ts'
+
+/** A partition without a leader must not keep the dialog waiting. */
+const TIMEOUT_MS = 5000
+
+/** The id distinguishes a topic from a later one with the same name. */
+export async function fetchTopicId({ kafka, path, signal }: Call): Promise<string> {
+  return (await kafka.admin().topics.describe(path['topic']!, { signal }))[0]!.id
+}
+
+/** Indexed by partition. */
+export async function fetchPositions({ kafka, path, signal }: Call, position: OffsetPosition): Promise<number[]> {
+  const found = await kafka.admin().offsets.list(path['topic']!, position, { signal, totalTimeoutMs: TIMEOUT_MS })
+  return found.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset)
+}
+
+/** An upper bound, because transaction markers and compacted records also occupy offsets. */
+export async function countBefore(call: Call, ends: readonly number[]): Promise<number> {
+  return sum((await fetchPositions(call, 'start')).map((start, index) => Math.max(0, (ends[index] ?? 0) - start)))
+}
+
+/** null if a partition is unavailable. A damaged topic can still be deleted or reconfigured. */
+function countUntil(call: Call, position: OffsetPosition): Promise<number | null> {
+  return fetchPositions(call, position)
+    .then((ends) => countBefore(call, ends))
+    .catch(() => null)
+}
+
+export function describeRecords(count: number | null): string {
+  return count === null ? 'an unknown number of records' : `${count > 1 ? 'up to ' : ''}${countOf(count, 'record')}`
+}
+
+async function readerWarnings({ watcher, path }: Call): Promise<string[]> {
+  const { groups } = await watcher.latest()
+  const readers = [...groups.values()].filter(({ topics }) => topics.includes(path['topic']!))
+  return readers.length === 0 ? [] : [`The topic is read by ${countOf(readers.length, 'group')}.`]
+}
+
+export async function planTopicDeletion(call: Call): Promise<Preview> {
+  const [id, records] = await Promise.all([fetchTopicId(call), countUntil(call, 'end')])
+  return {
+    effects: [`Deletes the topic and ${describeRecords(records)}.`],
+    warnings: await readerWarnings(call),
+    confirmation: call.path['topic']!,
+    // The count of a busy topic changes all the time, so only its first record invalidates the plan.
+    basis: [id, records === 0],
+  }
+}
+
+/** The first offset to keep in each partition. Without `only`, the purge covers all present records. */
+export async function purgeBounds(call: Call, only: { partition: number; before: number } | null): Promise<number[]> {
+  if (only === null) return [...(call.ends ?? (await fetchPositions(call, 'end')))]
+  const { partition, before } = only
+  const [end] = await call.kafka.admin().offsets.list({ topic: call.path['topic']!, partition }, 'end')
+  if (before <= end!.offset) return [...Array<number>(partition).fill(0), before]
+  const message = `Partition ${partition} ends at offset ${end!.offset}, so nothing was deleted.`
+  throw new ApiError(400, 'OFFSET_OUT_OF_RANGE', message)
+}
+
+export async function planPurge(call: Call, ends: readonly number[]): Promise<Preview> {
+  const { kafka, path, signal } = call
+  const name = path['topic']!
+  const [id, records, described] = await Promise.all([
+    fetchTopicId(call),
+    countBefore(call, ends),
+    // A user may be allowed to delete records, but not to read the settings.
+    kafka
+      .admin()
+      .configs.describe({ type: 'topic', name }, { keys: ['cleanup.policy'], signal })
+      .catch(() => null),
+  ])
+  if (described?.[0]?.entries[0]?.value === 'compact') return { warnings: ['A compacted topic cannot be purged.'] }
+  if (records === 0) return { warnings: ['There are no records to delete.'] }
+  const effects = [`Deletes ${describeRecords(records)}. Records written after this preview are kept.`]
+  return { effects, warnings: await readerWarnings(call), confirmation: name, basis: id, ends }
+}
+
+/** The settings of topics, and the brokers' defaults for them. */
+const RETENTION_LIMIT = /^(?:log\.)?retention\.(?:ms|bytes)$/
+const CLEANUP_POLICY = /^(?:log\.)?cleanup\.policy$/
+
+/** A negative limit is none. The default that a reset restores is unknown, so it may be lower. */
+function mayDelete({ name, before, after }: PlannedSetting): boolean {
+  if (CLEANUP_POLICY.test(name)) return after?.split(',').some((policy) => !before?.includes(policy.trim())) ?? true
+  const limitOf = (value: string | null): number => (!value || Number(value) < 0 ? Infinity : Number(value))
+  return RETENTION_LIMIT.test(name) && (after === null || limitOf(after) < limitOf(before))
+}
+
+/** Describes the records that new settings of a topic or broker let the brokers delete. null if there are none. */
+export async function describeRetentionLoss(
+  call: Call,
+  settings: readonly PlannedSetting[],
+  cleanupPolicy: string | null,
+): Promise<string | null> {
+  const [first, ...others] = settings.filter(mayDelete)
+  if (first === undefined) return null
+  if (call.path['topic'] === undefined) return 'This can delete records of every topic that uses the default.'
+  if (others.length === 0 && RETENTION_LIMIT.test(first.name) && cleanupPolicy === 'compact') return null
+  const isAge = others.length === 0 && first.name === 'retention.ms' && first.after !== null
+  const records = await countUntil(call, isAge ? Math.max(0, call.clock.now() - Number(first.after)) : 'end')
+  if (records === 0) return null
+  return isAge
+    ? `This deletes ${describeRecords(records)} that the new retention no longer covers.`
+    : `This can delete some or all of the topic's records.`
+}
