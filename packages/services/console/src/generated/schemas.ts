@@ -4934,6 +4934,98 @@ export const schemas: Readonly<Record<string, object>> = {
       "quotas"
     ]
   },
+  "Plan": {
+    "type": "object",
+    "properties": {
+      "effects": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "settings": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/PlannedSetting"
+        }
+      },
+      "warnings": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "confirmation": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The name that the user must type, because data will be lost."
+      },
+      "token": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Repeat the request with this as `plan` in its body. null if nothing would change: `warnings` gives the reason."
+      }
+    },
+    "required": [
+      "effects",
+      "settings",
+      "warnings",
+      "confirmation",
+      "token"
+    ],
+    "description": "What a change would do. A route that has the parameter `preview` returns it instead of making the change."
+  },
+  "PlannedSetting": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "before": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null for a secret."
+      },
+      "after": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null for a secret, and for a reset."
+      },
+      "isReset": {
+        "type": "boolean"
+      }
+    },
+    "required": [
+      "name",
+      "before",
+      "after",
+      "isReset"
+    ]
+  },
   "SchemaType": {
     "anyOf": [
       {
