@@ -340,6 +340,7 @@ export const stages: readonly Stage[] = [
       HTTP_CLIENT,
     ],
   }),
+  interop('console/changes', 60, { requiredBy: ['packages/services/console/'] }),
   interop('console/charts', 60, {
     reads: ['docs/process/files.md'],
     covers: ['packages/services/console/'],

@@ -11,7 +11,7 @@ import { accessProblems, launchBrowser, type Page, replaceText } from './browser
 export const WAIT = { timeout: 30_000 }
 
 interface DevConsole {
-  readonly addresses: Readonly<Record<'kafka' | 'http' | 'connect', string>>
+  readonly addresses: Readonly<Record<'kafka' | 'http' | 'connect' | 'registry', string>>
   readonly page: Page
   readonly kafka: Kafka
   /** Runs a command against the cluster, and resolves to its standard error. */
@@ -22,7 +22,11 @@ interface DevConsole {
   readonly check: (name: string) => Promise<void>
 }
 
-export async function openDevConsole(screenshotPrefix: string, env: Record<string, string> = {}): Promise<DevConsole> {
+export async function openDevConsole(
+  screenshotPrefix: string,
+  env: Record<string, string> = {},
+  timezoneId = 'UTC',
+): Promise<DevConsole> {
   const command = join(await currentBundle(), 'command.js')
   const dev = startChild(
     process.execPath,
@@ -41,7 +45,7 @@ export async function openDevConsole(screenshotPrefix: string, env: Record<strin
   const page = await browser.newPage({
     baseURL: addresses.http,
     reducedMotion: 'reduce',
-    timezoneId: 'UTC',
+    timezoneId,
     viewport: { width: 1440, height: 1000 },
   })
   page.setDefaultTimeout(WAIT.timeout)

@@ -78,6 +78,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/alerts': ['kafka', 'kafka-3.9.2'],
   'console/hosting': ['kafka', 'npm', 'npm-oidc', 'chromium', 'nginx', 'helm', 'python-kubernetes'],
   'console/single-sign-on': ['kafka', 'npm', 'npm-oidc', 'chromium'],
+  'console/changes': ['npm', 'chromium'],
   'console/charts': ['npm', 'npm-datasets', 'chromium'],
   'console/editor': ['npm', 'chromium'],
   'console/layout': ['npm', 'chromium'],

@@ -190,7 +190,7 @@ export async function redrive(page: Page): Promise<void> {
     .getByRole('button')
     .click()
   await page.getByLabel('Write to the original topic instead').click()
-  await page.getByText(/Every group that consumes demo-orders receives it again.*demo-billing/).waitFor()
+  await page.getByText(/Every group that consumes demo-orders receives them again.*demo-billing/).waitFor()
   await page.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
   await page

@@ -56,12 +56,9 @@ export async function shareFilter(page: Page, colleague: Page): Promise<void> {
   })
 }
 
-/** The colleague has opened the page before the records are redriven. */
+/** The colleague has opened the dialog before the records are redriven. */
 export async function warnColleague(page: Page, colleague: Page): Promise<void> {
-  const send = async (of: Page): Promise<void> => {
-    await of.getByRole('button', { name: /^Redrive$/ }).click()
-    await of.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
-  }
+  const confirm = (of: Page): Promise<void> => of.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   await withTopics(page, ['invoices', 'invoices-dlq', 'printers.retry.0'], async () => {
     const headers = [
       { name: '__dlq.errors.group', value: 'printers' },
@@ -72,11 +69,14 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     for (const one of [page, colleague]) {
       await one.goto('/topics/invoices-dlq/failures')
       await one.getByText('1 dead letter pending').waitFor()
+      await one.getByRole('button', { name: /^Redrive$/ }).click()
+      await one.getByText('Sends 1 record to group printers').waitFor()
     }
-    await send(page)
+    await confirm(page)
     await page.getByText('0 dead letters pending').waitFor()
-    await send(colleague)
-    await colleague.getByRole('alert').getByText('Nothing was redriven').waitFor()
+    await confirm(colleague)
+    await colleague.getByRole('alert').getByText('nothing was changed').waitFor()
+    await colleague.getByText('None of these records is still pending').waitFor()
     await checkAccess(colleague, 'the dialog of a redrive')
     await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'new', headers })
     // A click on the value opens a record, and its copy goes to the topic that it came from.

@@ -1,30 +1,28 @@
 /** A button that makes a change after a confirmation dialog. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
-import { useLayoutEffect, useRef } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import type { Permission } from '../../src/api-types.ts'
+import { plural } from '../format.ts'
 import { denialReason } from '../state/overview.ts'
-import { restoreFocus } from './focus.ts'
+import { type Confirmation, ConfirmDialog, type Planner } from './confirm-dialog.tsx'
 
-interface ActionProps {
-  readonly label: string
+/** A larger change is better made with the command line, where a list can be reviewed and kept. */
+const MAX_ITEMS = 500
+
+interface ActionProps extends Confirmation {
   /** CSS classes. */
   readonly kind?: string
-  readonly title: string
   /** Default: `write`. */
   readonly permission?: Permission | undefined
-  /** The dialog's explanation and input fields. */
-  readonly children: ComponentChildren
-  /** The user must type this text, because the change cannot be undone. */
-  readonly typed?: string
-  /** Rejects with the reason if the change is not possible. */
-  readonly run: (fields: FormData) => Promise<void>
 }
 
 export function Action(props: ActionProps): VNode {
+  const { permission = 'write', bulk } = props
   const isOpen = useSignal(false)
   const button = useRef<HTMLButtonElement>(null)
-  const denial = denialReason(props.permission ?? 'write')
+  const tooMany = bulk && bulk.targets.length > MAX_ITEMS ? `Select at most ${plural(MAX_ITEMS, bulk.noun)}` : null
+  const denial = denialReason(permission) ?? tooMany
   return (
     <>
       <button
@@ -33,23 +31,27 @@ export function Action(props: ActionProps): VNode {
         ref={button}
         disabled={denial !== null}
         title={denial ?? undefined}
-        onClick={() => {
-          isOpen.value = true
-        }}
+        onClick={() => (isOpen.value = true)}
       >
         {props.label}
       </button>
-      {isOpen.value && (
-        <ConfirmDialog
-          {...props}
-          opener={button}
-          close={() => {
-            isOpen.value = false
-          }}
-        />
-      )}
+      {isOpen.value && <ConfirmDialog {...props} close={() => (isOpen.value = false)} opener={button} />}
     </>
   )
+}
+
+interface BulkActionProps<T> extends Pick<Confirmation, 'label' | 'children'> {
+  /** Singular, such as `topic`. */
+  readonly noun: string
+  readonly rows: readonly T[]
+  readonly nameOf: (row: T) => string
+  readonly plan: (row: T, fields: FormData) => ReturnType<Planner>
+}
+
+/** Applies one change to several topics or groups. */
+export function BulkAction<T>({ noun, rows, nameOf, plan, ...action }: BulkActionProps<T>): VNode {
+  const targets = rows.map((row) => ({ name: nameOf(row), plan: (fields: FormData) => plan(row, fields) }))
+  return <Action {...action} title={`${action.label}: ${plural(rows.length, noun)}`} bulk={{ noun, targets }} />
 }
 
 interface ActionLinkProps extends Pick<ActionProps, 'kind' | 'permission'> {
@@ -68,70 +70,5 @@ export function ActionLink({ href, kind = '', permission = 'write', children }: 
     <button class={`button ${kind}`} type="button" disabled title={denial}>
       {children}
     </button>
-  )
-}
-
-interface ConfirmDialogProps extends ActionProps {
-  readonly opener: { readonly current: HTMLElement | null }
-  readonly close: () => void
-}
-
-function ConfirmDialog({ label, title, children, typed, run, opener, close }: ConfirmDialogProps): VNode {
-  const dialog = useRef<HTMLDialogElement>(null)
-  const error = useSignal<string | null>(null)
-  const isBusy = useSignal(false)
-  const isTyped = useSignal(typed === undefined)
-  // A passive effect would run too late, and the first keystrokes would go to the page.
-  useLayoutEffect(() => {
-    dialog.current!.showModal()
-    return () => restoreFocus(() => opener.current)
-  }, [])
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    isBusy.value = true
-    error.value = null
-    try {
-      await run(new FormData(event.currentTarget as HTMLFormElement))
-      close()
-    } catch (failure) {
-      error.value = (failure as Error).message
-    }
-    isBusy.value = false
-  }
-  return (
-    <dialog class="question" ref={dialog} onClose={close} aria-label={title}>
-      <form onSubmit={(event) => void submit(event)}>
-        <h2>{title}</h2>
-        {children}
-        {typed !== undefined && (
-          <label class="line">
-            <span>
-              Type <b>{typed}</b> to confirm
-            </span>
-            <input
-              class="field"
-              autocomplete="off"
-              spellcheck={false}
-              onInput={({ currentTarget }) => {
-                isTyped.value = currentTarget.value === typed
-              }}
-            />
-          </label>
-        )}
-        {error.value !== null && (
-          <p class="bad-text" role="alert">
-            {error.value}
-          </p>
-        )}
-        <p class="bar">
-          <button class={`button ${typed === undefined ? 'main' : 'danger'}`} disabled={isBusy.value || !isTyped.value}>
-            {label}
-          </button>
-          <button class="button quiet" type="button" onClick={close}>
-            Cancel
-          </button>
-        </p>
-      </form>
-    </dialog>
   )
 }

@@ -1,13 +1,12 @@
 import type { ComponentChildren, VNode } from 'preact'
 
-/** An inline error message. */
-export function FailureNotice({
-  text,
-  children,
-}: {
+interface NoticeProps {
   readonly text: string
   readonly children?: ComponentChildren
-}): VNode {
+}
+
+/** An inline error message. */
+export function FailureNotice({ text, children }: NoticeProps): VNode {
   return (
     <div class="notice" role="status">
       <span class="is bad">Failed</span>
@@ -17,11 +16,12 @@ export function FailureNotice({
   )
 }
 
-export function WarningNotice({ text }: { readonly text: string }): VNode {
+export function WarningNotice({ text, children }: NoticeProps): VNode {
   return (
     <div class="notice" role="status">
       <span class="is warn">Warning</span>
       <p>{text}</p>
+      {children}
     </div>
   )
 }

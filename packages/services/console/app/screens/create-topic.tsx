@@ -1,10 +1,10 @@
 import { shellQuote } from '@ottla/base/escape'
-import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { CliEquivalent } from '../components/cli-equivalent.tsx'
 import { FailureNotice } from '../components/notice.tsx'
 import { callApi } from '../state/api.ts'
+import { useSubmit } from '../state/change.ts'
 import { navigate, queryParam, withQuery } from '../state/route.ts'
 import { parseSettings } from './settings/units.ts'
 
@@ -59,26 +59,16 @@ function fieldSetter(field: string): (event: { currentTarget: HTMLInputElement |
 }
 
 export function CreateTopic(): VNode {
-  const error = useSignal<string | null>(null)
   const preset = presets.find(({ id }) => id === queryParam('for')) ?? presets[0]!
   const name = queryParam('name')
   const partitions = queryParam('partitions') || '6'
   const replicas = queryParam('replicas')
   const { settings, problem } = chosenSettings(preset)
-  const create = async (event: Event): Promise<void> => {
-    event.preventDefault()
-    error.value = problem
-    if (problem !== null) return
-    try {
-      await callApi('/api/topics', {
-        method: 'POST',
-        body: { name, partitions, settings, ...(replicas === '' ? {} : { replicas }) },
-      })
-      navigate(`/topics/${encodeURIComponent(name)}`)
-    } catch (failure) {
-      error.value = (failure as Error).message
-    }
-  }
+  const { submit, error } = useSubmit(async () => {
+    if (problem !== null) throw new Error(problem)
+    await callApi('/api/topics', { method: 'POST', body: { name, partitions, settings, replicas: replicas || null } })
+    navigate(`/topics/${encodeURIComponent(name)}`)
+  })
   const options = [
     `-p ${shellQuote(partitions)}`,
     ...(replicas === '' ? [] : [`-r ${shellQuote(replicas)}`]),
@@ -90,7 +80,7 @@ export function CreateTopic(): VNode {
         <h1>Create a topic</h1>
       </div>
       {error.value !== null && <FailureNotice text={error.value} />}
-      <form class="form" onSubmit={(event) => void create(event)}>
+      <form class="form" onSubmit={submit}>
         <NameField name={name} />
         <label class="line">
           Partitions
@@ -99,7 +89,8 @@ export function CreateTopic(): VNode {
             type="number"
             min={1}
             max={10_000}
-            value={partitions}
+            required
+            defaultValue={partitions}
             onInput={fieldSetter('partitions')}
           />
           <span class="soft">

@@ -6,6 +6,7 @@ import {
   closeBracketsKeymap,
   closeCompletion,
   insertBracket,
+  moveCompletionSelection,
 } from '@codemirror/autocomplete'
 import { defaultKeymap, history, historyKeymap } from '@codemirror/commands'
 import { bracketMatching, indentOnInput } from '@codemirror/language'
@@ -96,12 +97,16 @@ function extensions(props: () => CodeEditorProps): Extension {
     indentOnInput(),
     bracketMatching(),
     closeBrackets(),
-    autocompletion({ icons: false, maxRenderedOptions: 10 }),
+    // Enter accepts only a suggestion that the user has selected. Otherwise it ends the line.
+    autocompletion({ selectOnOpen: false, icons: false, maxRenderedOptions: 10 }),
     example === undefined ? [] : placeholder(example),
     keymap.of([
       { key: 'Mod-Enter', run: submit },
       // Without a suggestion, Tab moves the focus, so the editor is not a keyboard trap.
-      { key: 'Tab', run: acceptCompletion },
+      {
+        key: 'Tab',
+        run: (view) => acceptCompletion(view) || (moveCompletionSelection(true)(view) && acceptCompletion(view)),
+      },
       { key: 'F8', run: nextDiagnostic },
       ...closeBracketsKeymap,
       ...defaultKeymap,

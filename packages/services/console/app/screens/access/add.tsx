@@ -1,9 +1,9 @@
 /** Adds ACLs. The form state is in the URL, so a colleague can review it before the change. */
-import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { AclRow } from '../../../src/api-types.ts'
 import { FailureNotice } from '../../components/notice.tsx'
 import { callApi } from '../../state/api.ts'
+import { useSubmit } from '../../state/change.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { describeAcl, OPERATIONS, onResourceTypeChange, resourceLabel } from './labels.ts'
 
@@ -28,7 +28,7 @@ function aclsFromQuery(): AclRow[] {
   const rule = (operation: string): AclRow => ({
     principal,
     host: '*',
-    permission: queryParam('deny') === '' ? 'allow' : 'deny',
+    permission: queryParam('for') === 'other' && queryParam('deny') !== '' ? 'deny' : 'allow',
     operation,
     resource,
     pattern: resource === 'cluster' ? 'literal' : pattern,
@@ -40,17 +40,11 @@ function aclsFromQuery(): AclRow[] {
 }
 
 export function AddAcls(): VNode {
-  const error = useSignal<string | null>(null)
   const rules = aclsFromQuery()
-  const add = async (event: Event): Promise<void> => {
-    event.preventDefault()
-    try {
-      await callApi('/api/acls', { method: 'POST', body: { acls: rules } })
-      navigate(`/access?filter=${encodeURIComponent(queryParam('user'))}`)
-    } catch (failure) {
-      error.value = (failure as Error).message
-    }
-  }
+  const { submit, error } = useSubmit(async () => {
+    await callApi('/api/acls', { method: 'POST', body: { acls: rules } })
+    navigate(`/access?filter=${encodeURIComponent(queryParam('user'))}`)
+  })
   const isOther = queryParam('for') === 'other'
   const resource = queryParam('resource') || 'topic'
   return (
@@ -59,7 +53,7 @@ export function AddAcls(): VNode {
         <h1>Add a permission</h1>
       </div>
       {error.value !== null && <FailureNotice text={error.value} />}
-      <form class="form" onSubmit={(event) => void add(event)}>
+      <form class="form" onSubmit={submit}>
         <TextField name="user" label="User" />
         <fieldset>
           <legend>Access to grant</legend>

@@ -41,9 +41,8 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
         permission="administer"
         kind="small"
         title={`New password for ${name}`}
-        run={setPassword}
+        run={(fields) => setPassword(name, fields, true)}
       >
-        <input type="hidden" name="name" value={name} />
         <PasswordField />
         <p>Existing connections stay open. Clients need the new password when they reconnect.</p>
       </Action>{' '}
@@ -54,8 +53,8 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
   )
 }
 
-async function setPassword(fields: FormData): Promise<void> {
-  await callApi('/api/users', { method: 'POST', body: { name: fields.get('name'), password: fields.get('password') } })
+async function setPassword(name: string, fields: FormData, exists: boolean): Promise<void> {
+  await callApi('/api/users', { method: 'POST', body: { name, password: fields.get('password'), exists } })
 }
 
 function PasswordField(): VNode {
@@ -69,13 +68,14 @@ function PasswordField(): VNode {
 
 export function Users(): VNode {
   const { data, error, errorCode } = useLive<UserList>('/api/users').value
+  const add = (fields: FormData): Promise<void> => setPassword(fields.get('name') as string, fields, false)
   const isSelected = pageFilter()
   const users = data?.users.filter(({ name }) => isSelected(name)) ?? null
   return (
     <>
       <AccessHeader>
         {data !== null && (
-          <Action label="Add user" permission="administer" kind="main" title="Add a user" run={setPassword}>
+          <Action label="Add user" permission="administer" kind="main" title="Add a user" run={add}>
             <label class="line">
               Name
               <input class="field" name="name" required autocomplete="off" spellcheck={false} />

@@ -9,6 +9,7 @@ import { CopyableCommand } from '../../components/command.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { callApi, errorCodeOf } from '../../state/api.ts'
+import { useSubmit } from '../../state/change.ts'
 import { overview } from '../../state/overview.ts'
 import { navigate } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
@@ -87,17 +88,13 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   const error = useSignal<Error | null>(null)
   const { fields, seen, untouched, check } = useValidation(kind, values.value, error)
 
-  const create = async (event: Event): Promise<void> => {
-    event.preventDefault()
+  const { submit, error: refusal } = useSubmit(async () => {
     isSent.value = true
     error.value = null
-    try {
-      // The debounced validation may not have seen the last keystroke yet.
-      await createIfValid(kind, values.value, await check(new AbortController().signal))
-    } catch (failure) {
-      error.value = failure as Error
-    }
-  }
+    // The debounced validation may not have seen the last keystroke yet.
+    await createIfValid(kind, values.value, await check(new AbortController().signal))
+  })
+  const failure = refusal.value ?? error.value?.message
   const set = (field: string, value: string): void => {
     untouched.value = new Set([...untouched.value].filter((name) => name !== field))
     const { [field]: _, ...others } = typed.value
@@ -121,11 +118,11 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       {error.value !== null && fields.value === null && (
         <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
       )}
-      {error.value !== null && fields.value !== null && <FailureNotice text={error.value.message} />}
+      {failure !== undefined && fields.value !== null && <FailureNotice text={failure} />}
       {fields.value === null && <Loading error={error.value} />}
       {fields.value !== null && (
         <>
-          <form class="form" noValidate onSubmit={(event) => void create(event)}>
+          <form class="form" noValidate onSubmit={submit}>
             {main.map(show)}
             <MoreSettings lines={lines} fields={fields.value.filter(isInLines)} />
             <details class="others">

@@ -1,7 +1,8 @@
 /** The offset reset form. Its state is in the URL, so a colleague can review it before the change. */
 import type { VNode } from 'preact'
+import { useState } from 'preact/hooks'
 import type { GroupPage } from '../../../src/api-types.ts'
-import { parseDateTimeInput } from '../../format.ts'
+import { isUtc, parseDateTimeInput, toDateTimeInput } from '../../format.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 
 const RESET_TARGETS = [
@@ -18,6 +19,11 @@ function selectedTarget(): string {
   return queryParam('to') === '' ? 'start' : queryParam('to')
 }
 
+/** NaN without a time zone, because such a link would mean another time to each reader. */
+function selectedTime(): number {
+  return /T.*(?:Z|[+-]\d\d:\d\d)$/.test(queryParam('value')) ? Date.parse(queryParam('value')) : NaN
+}
+
 /** False until the reset target has a valid value. */
 export function isComplete(): boolean {
   const to = selectedTarget()
@@ -25,14 +31,14 @@ export function isComplete(): boolean {
   if (to === 'start' || to === 'end') return true
   if (to === 'skip') return queryParam('partition') !== ''
   if (to === 'group') return value !== ''
-  return to === 'time' ? !Number.isNaN(parseDateTimeInput(value)) : /^-?\d+$/.test(value)
+  return to === 'time' ? !Number.isNaN(selectedTime()) : /^-?\d+$/.test(value)
 }
 
 /** The request fields for the reset target. */
 export function targetRequestFields(): object {
   const to = selectedTarget()
   const value = queryParam('value')
-  if (to === 'time') return { time: parseDateTimeInput(value) }
+  if (to === 'time') return { time: selectedTime() }
   return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
 }
 
@@ -41,7 +47,7 @@ export function toOption(): string | null {
   const to = selectedTarget()
   const value = queryParam('value')
   if (to === 'group' || queryParam('partition') !== '') return null
-  if (to === 'time') return `@${new Date(parseDateTimeInput(value)).toISOString()}`
+  if (to === 'time') return `@${new Date(selectedTime()).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
   return to === 'offset' ? value : to
 }
@@ -97,12 +103,12 @@ export function ResetForm({ data }: { readonly data: GroupPage }): VNode {
           onInput={set('value')}
         />
       )}
-      {(to === 'time' || to === 'offset' || to === 'shift') && (
+      {to === 'time' && <TimeField key={isUtc.value} />}
+      {(to === 'offset' || to === 'shift') && (
         <input
           class="field"
           aria-label="Value"
-          type={to === 'time' ? 'datetime-local' : 'number'}
-          step={to === 'time' ? 1 : undefined}
+          type="number"
           min={to === 'offset' ? 0 : undefined}
           placeholder={to === 'shift' ? '-100' : undefined}
           value={queryParam('value')}
@@ -110,5 +116,22 @@ export function ResetForm({ data }: { readonly data: GroupPage }): VNode {
         />
       )}
     </form>
+  )
+}
+
+/** Mounted anew for each time zone, in which it then shows the same instant. */
+function TimeField(): VNode {
+  const [initial] = useState(isComplete() ? toDateTimeInput(selectedTime()) : '')
+  const set = (text: string): void =>
+    navigate(withQuery({ value: new Date(parseDateTimeInput(text)).toJSON() ?? '' }), true)
+  return (
+    <input
+      class="field"
+      aria-label="Value"
+      type="datetime-local"
+      step={1}
+      defaultValue={initial}
+      onInput={({ currentTarget }) => set(currentTarget.value)}
+    />
   )
 }

@@ -3,22 +3,22 @@
 import { shellQuote } from '@ottla/base/escape'
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
+import { useValidation } from '../../components/editor/validation.ts'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { Title } from '../../components/title.tsx'
 import { formatCount, plural, UNKNOWN } from '../../format.ts'
 import { callApi, errorCodeOf } from '../../state/api.ts'
+import { type Submission, useSubmit } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { denialReason } from '../../state/overview.ts'
-import { currentUrl, navigate, queryParam } from '../../state/route.ts'
+import { navigate, queryParam } from '../../state/route.ts'
 import { isComplete, ResetForm, targetRequestFields, toOption } from './reset-form.tsx'
 
-const DEBOUNCE_MS = 200
 const MAX_LISTED_MEMBERS = 5
 
 const columns: readonly Column<PlannedPosition>[] = [
@@ -41,45 +41,26 @@ function describeEffect({ before, offset }: PlannedPosition): string {
 export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   const path = encodeGroupSegment(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
-  const plan = useSignal<ResetPlan | null>(null)
-  const failure = useSignal<string | null>(null)
   const staleCount = useSignal(0)
-  const topics = queryParam('topic') === '' ? data?.group.topics.join(' ') : queryParam('topic')
+  const topics = queryParam('topic') === '' ? data?.group.topics : [queryParam('topic')]
   const isReady = topics !== undefined && isComplete()
-  useEffect(() => {
-    // The button submits the plan, so a stale plan must be cleared.
-    plan.value = null
-    if (!isReady) return undefined
-    const controller = new AbortController()
-    const preview = async (): Promise<void> => {
-      const body = { topics: topics.split(' '), partition: queryParam('partition') || null, ...targetRequestFields() }
-      plan.value = await callApi<ResetPlan>(`/api/groups/${path}/plan`, {
-        method: 'POST',
-        body,
-        signal: controller.signal,
-      })
-      failure.value = null
-    }
-    // Debounce the input.
-    const timer = setTimeout(() => {
-      preview().catch((error: Error) => {
-        if (!controller.signal.aborted) failure.value = error.message
-      })
-    }, DEBOUNCE_MS)
-    return () => {
-      clearTimeout(timer)
-      controller.abort()
-    }
-  }, [isReady, topics, currentUrl.value.search, data?.group.members, staleCount.value])
-  const move = async (): Promise<void> => {
+  const preview = useValidation<ResetPlan>(
+    isReady ? `/api/groups/${path}/plan` : null,
+    { topics, partition: queryParam('partition') || null, ...targetRequestFields() },
+    `${data?.group.members} ${staleCount.value}`,
+  )
+  // The button submits the plan, so it must belong to the form's present values.
+  const plan = preview.isCurrent ? preview.result : null
+  const submission = useSubmit(async () => {
     try {
-      await callApi(`/api/groups/${path}/offsets`, { method: 'POST', body: plan.value! })
+      await callApi(`/api/groups/${path}/offsets`, { method: 'POST', body: plan! })
       navigate(`/groups/${path}`)
     } catch (error) {
-      if (errorCodeOf(error) === 'STALE_PLAN') staleCount.value++
-      else failure.value = (error as Error).message
+      if (errorCodeOf(error) !== 'STALE_PLAN') throw error
+      staleCount.value++
     }
-  }
+  })
+  const failure = (preview.isCurrent ? preview.failure : null) ?? submission.error.value
   return (
     <>
       <div class="head">
@@ -88,14 +69,12 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
       <p class="facts">The group will resume from the new offsets. Records are not changed.</p>
       {error !== null && <FailureNotice text={error} />}
       {data === null ? <Loading error={error} /> : <ResetForm data={data} />}
-      {failure.value !== null && <FailureNotice text={failure.value} />}
+      {failure !== null && <FailureNotice text={failure} />}
       {staleCount.value > 0 && (
         <WarningNotice text="The group has committed since the preview, so nothing was reset. Check the new preview." />
       )}
-      {data !== null && isReady && plan.value === null && <Loading error={failure.value} />}
-      {data !== null && isReady && plan.value !== null && (
-        <Preview data={data} plan={plan.value} move={() => void move()} />
-      )}
+      {data !== null && isReady && plan === null && <Loading error={failure} />}
+      {data !== null && plan !== null && <Preview data={data} plan={plan} submit={submission.submit} />}
     </>
   )
 }
@@ -103,7 +82,7 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
 interface PreviewProps {
   readonly data: GroupPage
   readonly plan: ResetPlan
-  readonly move: () => void
+  readonly submit: Submission['submit']
 }
 
 /** Many members have the same client id, so each one also gets its address. */
@@ -129,7 +108,7 @@ function SkippedRecord({ position: { topic, partition, offset } }: { readonly po
   )
 }
 
-function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
+function Preview({ data: { group, members }, plan, submit }: PreviewProps): VNode {
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
   const option = toOption()
   const denial = denialReason('write')
@@ -150,20 +129,15 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
           offsets.
         </p>
       )}
-      <p class="bar tools">
-        <button
-          class="button main"
-          type="button"
-          disabled={denial !== null || members.length > 0 || changed.length === 0}
-          onClick={move}
-        >
+      <form class="bar tools" onSubmit={submit}>
+        <button class="button main" disabled={denial !== null || members.length > 0 || changed.length === 0}>
           Reset offsets
         </button>
         <a class="button quiet" href={`/groups/${encodeGroupSegment(group.id)}`}>
           Cancel
         </a>
         {denial !== null && <span class="soft">{denial}.</span>}
-      </p>
+      </form>
       {option !== null && <CliEquivalent args={`group reset ${shellQuote(group.id)}${topic} --to ${option}`} />}
       <Table
         label="Preview"

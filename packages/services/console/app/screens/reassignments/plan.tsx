@@ -9,6 +9,7 @@ import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatBytes, formatCount, formatExact, formatExactBytes, plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { useSubmit } from '../../state/change.ts'
 import { navigate, queryParam } from '../../state/route.ts'
 
 const DEFAULT_THROTTLE_MB = '50'
@@ -69,7 +70,17 @@ const moveColumns: readonly Column<PlannedMove>[] = [
 export function PlanReassignment(): VNode {
   const drain = queryParam('drain')
   const plan = useSignal<MovePlan | null>(null)
-  const error = useSignal<string | null>(null)
+  const { submit, error } = useSubmit(async (fields) => {
+    await callApi('/api/moves', {
+      method: 'POST',
+      body: {
+        moves: plan.value!.moves,
+        megabytesPerSecond: fields.get('limit') || '0',
+        ...(drain !== '' && { drain }),
+      },
+    })
+    navigate('/cluster')
+  })
   useEffect(() => {
     const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${encodeURIComponent(drain)}`
     callApi<MovePlan>(path).then(
@@ -81,19 +92,6 @@ export function PlanReassignment(): VNode {
       },
     )
   }, [drain])
-  const start = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    const limit = new FormData(event.currentTarget as HTMLFormElement).get('limit')
-    try {
-      await callApi('/api/moves', {
-        method: 'POST',
-        body: { moves: plan.value!.moves, megabytesPerSecond: limit || '0', ...(drain !== '' && { drain }) },
-      })
-      navigate('/cluster')
-    } catch (failure) {
-      error.value = (failure as Error).message
-    }
-  }
   return (
     <>
       <div class="head">
@@ -128,7 +126,7 @@ export function PlanReassignment(): VNode {
           <WarningNotice text={problem} />
         </section>
       ))}
-      {plan.value !== null && <Plan plan={plan.value} drain={drain} start={(event) => void start(event)} />}
+      {plan.value !== null && <Plan plan={plan.value} drain={drain} start={submit} />}
     </>
   )
 }
@@ -173,7 +171,7 @@ function Plan({ plan, drain, start }: PlanProps): VNode | null {
             name="limit"
             type="number"
             min={0}
-            value={DEFAULT_THROTTLE_MB}
+            defaultValue={String(DEFAULT_THROTTLE_MB)}
             aria-label="MB per second"
           />{' '}
           MB/s per broker

@@ -13,35 +13,56 @@ interface ChosenSchema {
   /** The last response about the schema of the topic. */
   readonly found: TopicSchema | null
   readonly isLoading: boolean
-  readonly choose: (isSelected: boolean) => Promise<void>
+  readonly choose: (isSelected: boolean) => void
 }
 
-/** `first` is the initial selection. New records use `newest`, because consumers may require a schema. */
-export function useSchema(topic: string, first: number | null | 'newest'): ChosenSchema {
-  const id = useSignal(first === 'newest' ? null : first)
+const DEBOUNCE_MS = 200
+
+function fetchSchema(topic: string): Promise<TopicSchema> {
+  return callApi<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch((error: Error) => {
+    // A write to a missing topic fails anyway.
+    const isUnknown = errorCodeOf(error) !== 'UNKNOWN_TOPIC_OR_PARTITION'
+    return { id: null, text: '', problem: error.message, isUnknown }
+  })
+}
+
+/**
+ * Selects the latest schema of `topic`, because its consumers may require it. `own` is the schema of a copied value,
+ * which stays selected if `keepsOwn` is true or the topic's schema is unknown.
+ */
+export function useSchema(topic: string, own: number | null, keepsOwn: boolean): ChosenSchema {
+  const id = useSignal(own)
   const message = useSignal('')
   const found = useSignal<TopicSchema | null>(null)
-  const isLoading = useSignal(first === 'newest')
-  const choose = async (isSelected: boolean): Promise<void> => {
-    if (!isSelected) {
-      id.value = null
-      return
-    }
-    isLoading.value = true
-    found.value = await callApi<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
-      (error: Error) => {
-        // A write to a missing topic fails anyway.
-        const isUnknown = errorCodeOf(error) !== 'UNKNOWN_TOPIC_OR_PARTITION'
-        return { id: null, text: '', problem: error.message, isUnknown }
-      },
-    )
-    id.value = found.value.id
-    isLoading.value = false
-  }
+  /** The topic that `id` was selected for. */
+  const settled = useSignal(keepsOwn ? topic : null)
+  /** Counts how often the user has selected the schema by hand. */
+  const requests = useSignal(0)
   useEffect(() => {
-    if (first === 'newest') void choose(true)
-  }, [])
-  return { id, message, found: found.value, isLoading: isLoading.value, choose }
+    if (settled.value === topic) return undefined
+    const isExplicit = settled.value === null && requests.value > 0
+    let isSuperseded = false
+    const lookUp = async (): Promise<void> => {
+      const schema = keepsOwn && !isExplicit ? null : await fetchSchema(topic)
+      if (isSuperseded) return
+      found.value = schema
+      id.value = schema?.id ?? (schema === null || schema.isUnknown || isExplicit ? own : null)
+      message.value = ''
+      settled.value = topic
+    }
+    const timer = setTimeout(() => void lookUp(), settled.value === null ? 0 : DEBOUNCE_MS)
+    return () => {
+      isSuperseded = true
+      clearTimeout(timer)
+    }
+  }, [topic, requests.value])
+  const choose = (isSelected: boolean): void => {
+    id.value = null
+    if (!isSelected) return
+    settled.value = null
+    requests.value++
+  }
+  return { id, message, found: found.value, isLoading: settled.value !== topic, choose }
 }
 
 export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VNode {
@@ -52,7 +73,7 @@ export function SchemaChoice({ id, found, isLoading, choose }: ChosenSchema): VN
           type="checkbox"
           checked={id.value !== null}
           disabled={isLoading}
-          onInput={({ currentTarget }) => void choose(currentTarget.checked)}
+          onInput={({ currentTarget }) => choose(currentTarget.checked)}
         />
         Encode the JSON with {id.value === null ? 'the latest schema' : `schema ${id.value}`}
       </label>

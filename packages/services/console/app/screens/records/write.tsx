@@ -13,6 +13,7 @@ import { ReadersWarning } from '../../components/readers.tsx'
 import { Title } from '../../components/title.tsx'
 import { formatCount, formatDuration } from '../../format.ts'
 import { callApi, errorCodeOf } from '../../state/api.ts'
+import { type Submission, useSubmit } from '../../state/change.ts'
 import { queryParam } from '../../state/route.ts'
 import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
 import { type KeyEncoding, KeyField } from './key-field.tsx'
@@ -180,8 +181,9 @@ const EXAMPLE_LENGTH = 64
 function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, shown: string): RequestFields {
   if (source === 'made-up') return { madeUp: true, schemaId }
   if (source === 'lines') return { eachLine: true, value: text, schemaId }
-  const original = text === null || schemaId === null ? null : initial.decoded
-  const encoding = { schemaId, decodedWith: original?.id, example: original?.base64.slice(0, EXAMPLE_LENGTH) }
+  const original = text === null ? null : initial.decoded
+  const example = schemaId === null ? undefined : original?.base64.slice(0, EXAMPLE_LENGTH)
+  const encoding = { schemaId, decodedWith: original?.id, example }
   // A textarea normalizes line endings.
   if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, ...encoding }
   // An unedited value keeps its exact bytes and whitespace.
@@ -196,10 +198,12 @@ function knownPartition({ storedKey, failed }: Draft, from: string, to: string):
   return to === failed?.origin ? failed.originalPartition : null
 }
 
-function keyFields(text: string, encoding: KeyEncoding, initial: Draft, partition: number | null): RequestFields {
+function keyFields(text: string, encoding: KeyEncoding, initial: Draft, from: string, to: string): RequestFields {
   const { storedKey } = initial
-  if (storedKey !== null && text === initial.key && encoding === initial.keyEncoding) {
-    return { key: storedKey.base64, base64: ['key'], partition }
+  // Any other topic may store its keys in another format.
+  const keepsBytes = to === from || to === initial.failed?.origin || text === ''
+  if (storedKey !== null && keepsBytes && text === initial.key && encoding === initial.keyEncoding) {
+    return { key: storedKey.base64, base64: ['key'], partition: knownPartition(initial, from, to) }
   }
   // An empty key would put all such records into one partition.
   if (text === '') return { key: null }
@@ -207,7 +211,7 @@ function keyFields(text: string, encoding: KeyEncoding, initial: Draft, partitio
   return encoding === 'text' ? { key: text, plainKey: true } : { key: text, decodedWith: storedKey?.schemaId }
 }
 
-interface FormState {
+interface FormState extends Submission {
   readonly source: Source
   readonly key: Signal<string>
   readonly keyEncoding: Signal<KeyEncoding>
@@ -222,12 +226,9 @@ interface FormState {
   readonly sampleId: Signal<number | null>
   /** The topic of the last written record. */
   readonly target: Signal<string>
-  readonly isBusy: Signal<boolean>
   /** True once the server has refused to deliver a dead letter a second time. */
   readonly isDuplicate: Signal<boolean>
-  /** A string is an error message. */
-  readonly result: Signal<WrittenRecords | string | null>
-  readonly submit: (event: SubmitEvent) => Promise<void>
+  readonly result: Signal<WrittenRecords | null>
 }
 
 function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
@@ -240,24 +241,26 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
   const value = useSignal(shown)
   const lines = useSignal('')
   const destination = useSignal(initial.failed?.origin ?? topic)
-  const schema = useSchema(destination.value, isCopy ? (initial.decoded?.id ?? null) : 'newest')
+  const own = initial.decoded?.id ?? null
+  // A dead letter without a schema may have failed for that very reason.
+  const keepsOwn =
+    isCopy && (destination.value === topic || (destination.value === initial.failed?.origin && own !== null))
+  const schema = useSchema(destination.value, own, keepsOwn)
   const sampleId = useSignal<number | null>(null)
   const target = useSignal(topic)
-  const isBusy = useSignal(false)
   const isDuplicate = useSignal(false)
-  const result = useSignal<WrittenRecords | string | null>(null)
-  const submit = async (event: SubmitEvent): Promise<void> => {
-    event.preventDefault()
-    const fields = new FormData(event.currentTarget as HTMLFormElement)
+  const result = useSignal<WrittenRecords | null>(null)
+  const submission = useSubmit(async (fields) => {
     const text = (field: string): string => (fields.get(field) ?? '') as string
     const entered: ValueInput = {
       source,
       text: source === 'lines' ? lines.value : hasValue.value ? value.value : null,
       schemaId: (source === 'made-up' ? sampleId : schema.id).value,
     }
-    isBusy.value = true
+    result.value = null
     const to = destination.value
-    const ofKey = keyFields(key.value, keyEncoding.value, initial, knownPartition(initial, topic, to))
+    const ofKey = keyFields(key.value, keyEncoding.value, initial, topic, to)
+    if (entered.text === null && source === '' && ofKey['key'] === null) throw new Error('A tombstone needs a key.')
     const ofValue = valueFields(entered, initial, shown)
     try {
       result.value = await callApi<WrittenRecords>(recordsPath(to), {
@@ -280,12 +283,11 @@ function useWriteForm({ topic, initial, isCopy }: FormProps): FormState {
       isDuplicate.value = false
     } catch (failure) {
       if (errorCodeOf(failure) === 'ALREADY_REDRIVEN') isDuplicate.value = true
-      result.value = (failure as Error).message
+      throw failure
     }
-    isBusy.value = false
-  }
+  })
   const fields = { source, key, keyEncoding, headers, hasValue, value, lines, destination, schema, sampleId }
-  return { ...fields, target, isBusy, isDuplicate, result, submit }
+  return { ...fields, ...submission, target, isDuplicate, result }
 }
 
 function WriteForm(props: FormProps): VNode {
@@ -293,7 +295,7 @@ function WriteForm(props: FormProps): VNode {
   const { topic, initial, isCopy } = props
   const { source, headers, destination, schema, sampleId, target, isBusy, result, submit } = form
   return (
-    <form class="form write" onSubmit={(event) => void submit(event)}>
+    <form class="form write" onSubmit={submit}>
       {!isCopy && <ChoiceLinks label="Record source" name="values" options={VALUE_SOURCES} />}
       {isCopy && <DestinationField topic={topic} destination={destination} failed={initial.failed} />}
       <KeyField topic={destination.value} text={form.key} encoding={form.keyEncoding} />
@@ -329,14 +331,14 @@ function WriteForm(props: FormProps): VNode {
       <div class="bar">
         <button
           class="button main"
-          disabled={isBusy.value || (source === 'made-up' ? sampleId.value === null : schema.isLoading)}
+          disabled={isBusy || (source === 'made-up' ? sampleId.value === null : schema.isLoading)}
         >
           Write
         </button>
         <a class="button quiet" href={`/topics/${encodeURIComponent(topic)}`}>
           Back to the records
         </a>
-        <WriteResult topic={target.value} result={result.value} />
+        <WriteResult topic={target.value} result={form.error.value ?? result.value} />
       </div>
     </form>
   )
@@ -469,6 +471,7 @@ function Headers({ headers, isBytes, change }: HeadersProps): VNode {
             class="field data"
             aria-label={`Name of header ${index + 1}`}
             placeholder="Name"
+            required={value !== ''}
             value={name}
             onInput={({ currentTarget }) => set(index, { name: currentTarget.value })}
           />

@@ -8,6 +8,7 @@ import { Tabs } from '../../components/tabs.tsx'
 import { Title } from '../../components/title.tsx'
 import { plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { previewChange } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
 import { COMPATIBILITY_DESCRIPTIONS, SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
@@ -79,10 +80,7 @@ function Actions({ of: { subject, ownLevel, defaultLevel } }: { readonly of: Sub
   const setLevel = async (fields: FormData): Promise<void> => {
     await callApi(path, { method: 'PATCH', body: { level: fields.get('level') || null } })
   }
-  const remove = async (): Promise<void> => {
-    await callApi(path, { method: 'DELETE', body: {} })
-    navigate('/schemas')
-  }
+  const plan = () => previewChange(path, { method: 'DELETE', body: {} })
   const options = [
     ['', `Use the global compatibility level, currently ${defaultLevel}.`] as const,
     ...Object.entries(COMPATIBILITY_DESCRIPTIONS),
@@ -101,7 +99,7 @@ function Actions({ of: { subject, ownLevel, defaultLevel } }: { readonly of: Sub
           ))}
         </fieldset>
       </Action>
-      <Action label="Delete" title={`Delete the subject ${name}`} typed={name} run={remove}>
+      <Action label="Delete" title={`Delete the subject ${name}`} plan={plan} done={() => navigate('/schemas')}>
         <p>
           This soft-deletes all versions. Consumers can still read existing records, but new schemas will not be checked
           for compatibility with the deleted versions.

@@ -13,8 +13,9 @@ import type {
 import { CodeEditor } from '../../components/editor/code-editor.tsx'
 import { useValidation } from '../../components/editor/validation.ts'
 import { Loading } from '../../components/loading.tsx'
-import { FailureNotice } from '../../components/notice.tsx'
+import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { callApi } from '../../state/api.ts'
+import { useSubmit } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
 import { errorRange } from './error-range.ts'
@@ -67,7 +68,14 @@ export function NewSubject(): VNode {
           </select>
         </label>
       </div>
-      <Editor subject={queryParam('subject').trim()} type={type} start={EXAMPLES[type]} references={[]} mayChange />
+      <Editor
+        subject={queryParam('subject').trim()}
+        type={type}
+        start={EXAMPLES[type]}
+        references={[]}
+        latestVersion={0}
+        mayChange
+      />
     </>
   )
 }
@@ -87,6 +95,7 @@ function FromVersion({ page }: { readonly page: SubjectPage }): VNode {
       type={type}
       start={text}
       references={references}
+      latestVersion={queryParam('version') === '' ? data.version : page.subject.version}
       mayChange={page.mayChange}
       rules={`${level} ${chosenVersion(page)}`}
     >
@@ -103,15 +112,20 @@ interface EditorProps {
   /** The initial text. */
   readonly start: string
   readonly references: readonly SchemaReference[]
+  /** 0 for a new subject. */
+  readonly latestVersion: number
   readonly mayChange: boolean
   /** A change of this value triggers revalidation. */
   readonly rules?: string
   readonly children?: ComponentChildren
 }
 
-function Editor({ subject, type, start, references, mayChange, rules = '', children }: EditorProps): VNode {
+function Editor(props: EditorProps): VNode {
+  const { subject, type, start, references, latestVersion, mayChange, rules, children } = props
   const typed = useSignal<string | null>(null)
-  const error = useSignal<string | null>(null)
+  /** The latest version when the user began to type. */
+  const base = useSignal<number | null>(null)
+  const isOutdated = (base.value ?? latestVersion) !== latestVersion
   const body = { type, text: typed.value ?? start, references }
   const path = `/api${subjectPath(subject)}`
   const {
@@ -119,28 +133,26 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
     isCurrent,
     failure,
   } = useValidation<SchemaVerdict>(subject === '' ? null : `${path}/check`, body, rules)
+  const { submit, error } = useSubmit(async () => {
+    await callApi(`${path}/versions`, { method: 'POST', body: { ...body, latestVersion: base.value ?? latestVersion } })
+    navigate(subjectPath(subject))
+  })
   useEffect(() => void (error.value = null), [verdict])
-  const register = async (event: Event): Promise<void> => {
-    event.preventDefault()
-    try {
-      await callApi(`${path}/versions`, { method: 'POST', body })
-      navigate(subjectPath(subject))
-    } catch (rejection) {
-      error.value = (rejection as Error).message
-    }
+  const edit = (text: string): void => {
+    base.value ??= latestVersion
+    typed.value = text
   }
-  const { mistake = null, location = null, problems = [], sameAs = null } = verdict ?? {}
+  const { mistake = null, location = null } = verdict ?? {}
   const range = isCurrent && mistake !== null ? errorRange(type, body.text, location) : null
   const errorText = error.value ?? failure
-  const isAccepted = verdict !== null && mistake === null && problems.length === 0 && sameAs === null
   return (
-    <form class="editor" onSubmit={(event) => void register(event)}>
+    <form class="editor" onSubmit={submit}>
       <CodeEditor
         label="Schema"
         value={body.text}
         language={SCHEMA_LANGUAGES[type]}
         error={range === null ? null : { ...range, message: mistake! }}
-        onChange={(text) => (typed.value = text)}
+        onChange={edit}
       />
       <div>
         {children}
@@ -148,9 +160,12 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
           {subject === '' && <p class="is idle">Enter a subject to validate the schema</p>}
           {verdict !== null && <CompatibilityVerdict of={verdict} />}
         </div>
+        {isOutdated && (
+          <NewerVersion subject={subject} version={latestVersion} merged={() => (base.value = latestVersion)} />
+        )}
         {errorText !== null && <FailureNotice text={errorText} />}
         {mayChange ? (
-          <button class="button main" disabled={!isAccepted}>
+          <button class="button main" disabled={!isAccepted(verdict) || isOutdated}>
             Register
           </button>
         ) : (
@@ -158,6 +173,23 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
         )}
       </div>
     </form>
+  )
+}
+
+function isAccepted(verdict: SchemaVerdict | null): boolean {
+  return verdict?.mistake === null && verdict.problems.length === 0 && verdict.sameAs === null
+}
+
+function NewerVersion({ subject, version, merged }: { subject: string; version: number; merged: () => void }): VNode {
+  return (
+    <WarningNotice text={`Version ${version} was registered while you were editing. Your text lacks its changes.`}>
+      <a class="link" href={`${subjectPath(subject)}/changes`} target="_blank">
+        Show them
+      </a>
+      <button class="button small" type="button" onClick={merged}>
+        I have merged them
+      </button>
+    </WarningNotice>
   )
 }
 

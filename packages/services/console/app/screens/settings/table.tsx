@@ -10,8 +10,10 @@ import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { type PlannedChange, previewChange } from '../../state/change.ts'
 import { queryParam } from '../../state/route.ts'
 import { categoryOf, groupByCategory } from './categories.ts'
+import { EditConfiguration } from './configuration.tsx'
 import { isChanged, originOf } from './origin.ts'
 import { formatWithUnit, parseWithUnit, unitsHint } from './units.ts'
 
@@ -38,10 +40,11 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
     )
   }, [path])
   const permission = /^\/api\/(?:topics|groups)\//.test(path) ? 'write' : 'administer'
-  const change = async (body: object): Promise<void> => {
-    settings.value = await callApi<Settings>(path, { method: 'PATCH', body })
-  }
-  const all = settings.value?.entries.filter(({ name }) => nameFilter?.test(name) ?? true) ?? null
+  const change = (body: object): Promise<PlannedChange> =>
+    previewChange(path, { method: 'PATCH', body }, async (request) => {
+      settings.value = await callApi<Settings>(path, request)
+    })
+  const all = settings.value && settings.value.entries.filter(({ name }) => nameFilter?.test(name) ?? true)
   const onlyChanged = queryParam('show') === 'changed'
   const isSelected = pageFilter()
   const shown =
@@ -70,6 +73,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
             { id: 'changed', label: 'Changed', amount: all?.filter(isChanged).length ?? null },
           ]}
         />
+        {all?.some(({ origin }) => origin === 'connector') && <EditConfiguration settings={all} preview={change} />}
       </div>
       {(hasCategories && shown !== null ? groupByCategory(shown) : [['Name', shown] as const]).map(([area, rows]) => (
         <Table
@@ -92,7 +96,7 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
   )
 }
 
-const columns = (area: string, change: ChangeProps['run'], permission: Permission): readonly Column<Setting>[] => [
+const columns = (area: string, change: ChangeProps['preview'], permission: Permission): readonly Column<Setting>[] => [
   { id: 'name', head: area, cell: (setting) => <Name setting={setting} /> },
   { id: 'value', head: 'Value', kind: 'value', cell: (setting) => <Value setting={setting} /> },
   {
@@ -105,7 +109,7 @@ const columns = (area: string, change: ChangeProps['run'], permission: Permissio
     id: 'change',
     head: <span class="hidden">Change</span>,
     kind: 'n',
-    cell: (setting) => <SettingChange of={setting} run={change} permission={permission} />,
+    cell: (setting) => <SettingChange of={setting} preview={change} permission={permission} />,
   },
 ]
 
@@ -131,25 +135,35 @@ function Value({ setting: { name, value, isSecret } }: { readonly setting: Setti
   )
 }
 
+const SECRET_FIELD = { type: 'password', autocomplete: 'new-password', placeholder: 'Unchanged' } as const
+
 interface ChangeProps {
   readonly of: Setting
   readonly permission: Permission
-  readonly run: (body: object) => Promise<void>
+  readonly preview: (body: object) => Promise<PlannedChange>
 }
 
-function SettingChange({ of: setting, run, permission }: ChangeProps): VNode | null {
+function SettingChange({ of: setting, preview, permission }: ChangeProps): VNode | null {
   const { name, value, origin, isReadOnly, isSecret, explanation } = setting
   if (isReadOnly) return <span class="dim wide">{origin === 'connector' ? 'fixed' : 'needs a restart'}</span>
-  const save = async (fields: FormData): Promise<void> => {
+  // A text field drops line breaks.
+  const shown = isSecret ? '' : (value ?? '').replaceAll(/[\r\n]/g, '')
+  const plan = (fields: FormData): Promise<PlannedChange> | null => {
     const next = fields.get('value') as string
-    await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: parseWithUnit(name, next) } })
+    if (fields.has('reset')) return preview({ reset: [name] })
+    return next === shown ? null : preview({ set: { [name]: parseWithUnit(name, next) } })
   }
   return (
-    <Action label="Change" kind="quiet small" title={name} permission={permission} run={save}>
+    <Action label="Change" kind="quiet small" title={name} permission={permission} plan={plan}>
       {explanation !== null && <p>{explanation}</p>}
       <label class="line">
         New value
-        <input class="field data" name="value" autocomplete="off" defaultValue={isSecret ? '' : (value ?? '')} />
+        <input
+          class="field data"
+          name="value"
+          defaultValue={shown}
+          {...(isSecret ? SECRET_FIELD : { autocomplete: 'off' })}
+        />
         {unitsHint(name) !== null && <span class="soft">{unitsHint(name)}</span>}
       </label>
       {isChanged(setting) && (

@@ -1,5 +1,6 @@
 /** Kafka's settings are plain numbers of milliseconds or bytes. People read and write them with units. */
 import { configValueOf } from '@ottla/base/units'
+import type { PlannedSetting } from '../../../src/plan-types.ts'
 import { formatBytes, formatDuration } from '../../format.ts'
 
 /** Describes the units that a config accepts. null if it accepts none. */
@@ -16,6 +17,18 @@ export function formatWithUnit(name: string, value: string): string | null {
   if (number > Number.MAX_SAFE_INTEGER) return 'no limit'
   if (name.endsWith('.ms')) return formatDuration(number)
   return name.endsWith('.bytes') ? formatBytes(value) : null
+}
+
+/** `retention.ms: 7 days (604800000) → 30 ms` */
+export function describeChange({ name, before, after, isReset }: PlannedSetting): string {
+  const show = (value: string): string => {
+    const readable = formatWithUnit(name, value)
+    if (readable !== null) return `${readable} (${value})`
+    const unit = /\.(ms|bytes)$/.exec(name)?.[1]
+    return unit !== undefined && /^\d+$/.test(value) ? `${value} ${unit}` : value || 'empty'
+  }
+  const next = isReset ? 'the default' : after === null ? 'a new secret' : show(after)
+  return `${name}: ${before === null ? 'secret' : show(before)} → ${next}`
 }
 
 /** Converts `3 days` to `259200000` for a `.ms` config. Throws for an invalid unit. Other text is unchanged. */

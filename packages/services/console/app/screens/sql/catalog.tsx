@@ -17,14 +17,20 @@ const topicLinks = (topics: readonly string[]): VNode[] =>
     </span>
   ))
 
-async function controlQuery(action: 'pause' | 'resume' | 'terminate', id: string): Promise<void> {
-  const request = {
-    method: 'POST',
-    body: { statements: `${action} \`${id}\`` },
-    signal: new AbortController().signal,
-  } as const
+async function execute(statements: string): Promise<void> {
+  const request = { method: 'POST', body: { statements }, signal: new AbortController().signal } as const
   await readLines('/api/sql', request, () => {})
   clusterChanges.dispatchEvent(new Event('change'))
+}
+
+const controlQuery = (action: string, id: string): Promise<void> => execute(`${action} \`${id}\``)
+
+function Drop({ name, kind, topic }: SqlSourceRow): VNode {
+  return (
+    <Action label="Drop" kind="small" title={`Drop ${name}`} run={() => execute(`drop ${kind} \`${name}\``)}>
+      <p>The topic {topic} and its records are kept.</p>
+    </Action>
+  )
 }
 
 /** A query that keeps up is only a few commits behind. */
@@ -132,10 +138,17 @@ export function Sources({ sources, runExample }: SourcesProps): VNode {
       id: 'show',
       head: 'Action',
       kind: 'n',
-      cell: ({ name }) => (
-        <button class="button small" type="button" onClick={() => runExample(`select * from \`${name}\` emit changes`)}>
-          Show rows
-        </button>
+      cell: (source) => (
+        <>
+          <button
+            class="button small"
+            type="button"
+            onClick={() => runExample(`select * from \`${source.name}\` emit changes`)}
+          >
+            Show rows
+          </button>{' '}
+          <Drop {...source} />
+        </>
       ),
     },
   ]

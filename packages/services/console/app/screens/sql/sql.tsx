@@ -71,7 +71,11 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
   const shown = run.value
   return {
     run: shown,
-    start: () => execute(text.value, false),
+    start: async () => {
+      const { isRunning, result, statements } = run.value
+      // Restarting a script that has no result yet would repeat its inserts.
+      if (!isRunning || result !== null || statements !== text.value) await execute(text.value, false)
+    },
     confirmDeletion: () => execute(shown.statements, true),
     stop: () => running.current?.abort(),
   }

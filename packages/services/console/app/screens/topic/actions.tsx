@@ -1,30 +1,23 @@
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
 import { Action, ActionLink } from '../../components/action.tsx'
-import { formatCount } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { previewChange } from '../../state/change.ts'
 import { navigate } from '../../state/route.ts'
 import { PurgeTopic } from './purge.tsx'
 
 export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | null {
-  const { name, partitions, records, isInternal, groups, mirror } = topic
+  const { name, partitions, isInternal, mirror } = topic
   // Kafka itself uses internal topics.
   if (isInternal) return null
   const path = `/api/topics/${encodeURIComponent(name)}`
   const addPartitions = async (fields: FormData): Promise<void> => {
     await callApi(path, { method: 'PATCH', body: { partitions: fields.get('partitions') as string } })
   }
-  const remove = async (): Promise<void> => {
-    await callApi(path, { method: 'DELETE', body: {} })
-    navigate('/topics')
-  }
-  const readers =
-    groups === 0 || groups === null ? '' : ` ${groups === 1 ? 'One group reads' : `${groups} groups read`} this topic.`
+  const plan = () => previewChange(path, { method: 'DELETE', body: {} })
   const deletion = (
-    <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
-      <p>
-        The topic and about {formatCount(records)} records will be permanently deleted.{readers}
-      </p>
+    <Action label="Delete" title={`Delete the topic ${name}`} plan={plan} done={() => navigate('/topics')}>
+      <p>This cannot be undone.</p>
     </Action>
   )
   // The records and the partitions of a mirror topic come from its source.
@@ -45,7 +38,7 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
           />
         </label>
       </Action>
-      <PurgeTopic topic={topic} readers={readers} />
+      <PurgeTopic topic={topic} />
       {deletion}
     </div>
   )

@@ -1,18 +1,18 @@
 /** Why the records of a dead letter topic have failed, and a way to redrive them. */
 
-import { type Signal, useSignal } from '@preact/signals'
+import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useEffect } from 'preact/hooks'
 import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
 import { MASKED } from '../../../src/records/masked.ts'
 import { Action } from '../../components/action.tsx'
 import { TimeAgo } from '../../components/duration.tsx'
 import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
-import { ReadersWarning } from '../../components/readers.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { previewChange } from '../../state/change.ts'
 import { readLines } from '../../state/lines.ts'
 import { TopicFrame } from './head.tsx'
 
@@ -128,42 +128,26 @@ interface RedriveProps {
 }
 
 function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
-  const records = countWaiting(reasons)
-  const progress = useSignal<RedriveProgress | null>(null)
-  const stop = useRef(new AbortController())
-  const run = async (fields: FormData): Promise<void> => {
+  const plan = (fields: FormData) => {
+    const url = `${path}/redrive${unmaskParameter('?')}`
     const text = (name: string): string | null => (fields.get(name) as string | null) || null
-    const body = { only, toOriginal: text('toOriginal'), perSecond: text('perSecond'), delete: fields.has('delete') }
-    progress.value = null
-    stop.current = new AbortController()
-    const { signal } = stop.current
-    let end = null as RedriveProgress | null
-    try {
-      await readLines<RedriveProgress>(
-        `${path}/redrive${unmaskParameter('?')}`,
-        { method: 'POST', body, signal },
-        (now) => {
-          progress.value = end = now
-        },
+    const body = {
+      only: only && { group: only.group, origin: only.origin, reason: only.reason },
+      toOriginal: text('toOriginal'),
+      perSecond: text('perSecond'),
+      delete: fields.has('delete'),
+    }
+    return previewChange(url, { method: 'POST', body }, (request, signal, showProgress) =>
+      readLines<RedriveProgress>(url, { ...request, signal }, ({ redriven }) =>
+        showProgress(`${formatCount(redriven)} redriven`),
       )
-    } finally {
-      // A redrive that stops halfway has also written records.
-      await done()
-    }
-    const skipped =
-      end?.skipped.map((skipped) => `${plural(skipped.records, 'record')} cannot be redriven. ${skipped.reason}.`) ?? []
-    if (skipped.length > 0) throw new Error(skipped.join(' '))
-    if (end?.redriven === 0 && !end.deleted) {
-      throw new Error('Nothing was redriven, because none of these records is still pending.')
-    }
-  }
-  const closed = (): void => {
-    stop.current.abort()
-    progress.value = null
+        // A redrive that stops halfway has also written records.
+        .finally(done),
+    )
   }
   return (
-    <Action label={only === null ? 'Redrive all' : 'Redrive'} title={`Redrive ${plural(records, 'record')}`} run={run}>
-      <RedriveTarget reasons={reasons.filter(({ waiting }) => waiting > 0)} />
+    <Action label={only === null ? 'Redrive all' : 'Redrive'} title="Redrive failed records" plan={plan}>
+      <RedriveTarget origin={reasons.find(({ origin, waiting }) => origin !== null && waiting > 0)?.origin ?? ''} />
       <label class="line">
         Maximum records per second
         <input class="field" name="perSecond" type="number" min={1} placeholder="No limit" />
@@ -174,62 +158,25 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
           Delete the records from this topic afterwards. This cannot be undone
         </label>
       )}
-      <Progress progress={progress} closed={closed} />
     </Action>
   )
 }
 
-function RedriveTarget({ reasons }: { readonly reasons: readonly FailureReason[] }): VNode {
-  const groups = [...new Set(reasons.flatMap(({ group }) => group ?? []))]
+function RedriveTarget({ origin }: { readonly origin: string }): VNode {
   const isToOriginal = useSignal(false)
-  const topic = useSignal(reasons.find(({ origin }) => origin !== null)?.origin ?? '')
   return (
     <>
-      {!isToOriginal.value && (
-        <p>
-          Each record is redelivered once to the group that failed to process it
-          {groups.length > 0 && `: ${groups.join(', ')}`}. No other group receives it.
-          {reasons.some(({ group }) => group === null) && ' Records without a group remain pending.'}
-        </p>
-      )}
+      {!isToOriginal.value && <p>Each record is redelivered once, and only to the group that failed to process it.</p>}
       <label class="check">
-        <input
-          type="checkbox"
-          checked={isToOriginal.value}
-          onInput={({ currentTarget }) => {
-            isToOriginal.value = currentTarget.checked
-          }}
-        />
+        <input type="checkbox" onInput={({ currentTarget }) => (isToOriginal.value = currentTarget.checked)} />
         Write to the original topic instead
       </label>
       {isToOriginal.value && (
         <label class="line">
           Original topic
-          <input
-            class="field"
-            name="toOriginal"
-            required
-            autocomplete="off"
-            spellcheck={false}
-            value={topic.value}
-            onInput={({ currentTarget }) => {
-              topic.value = currentTarget.value
-            }}
-          />
-          <ReadersWarning topic={topic.value} />
+          <input class="field" name="toOriginal" required autocomplete="off" spellcheck={false} defaultValue={origin} />
         </label>
       )}
     </>
   )
-}
-
-interface ProgressProps {
-  readonly progress: Signal<RedriveProgress | null>
-  /** Called when the dialog closes. */
-  readonly closed: () => void
-}
-
-function Progress({ progress: { value }, closed }: ProgressProps): VNode {
-  useEffect(() => closed, [])
-  return <p role="status">{value === null ? '' : `${formatCount(value.redriven)} redriven`}</p>
 }

@@ -2,38 +2,27 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
-import { formatCount } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
+import { previewChange } from '../../state/change.ts'
 
-/**
- * Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read
- * it.
- */
-export function PurgeTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
-  const run = async (fields: FormData): Promise<void> => {
-    const body = fields.has('before') ? { partition: fields.get('partition'), before: fields.get('before') } : {}
-    await callApi(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
+/** Deletes all records of a topic, or the old ones of one partition. */
+export function PurgeTopic({ topic }: { readonly topic: TopicRow }): VNode {
+  const plan = (fields: FormData) => {
+    const body = { partition: fields.get('partition'), before: fields.get('before') }
+    return previewChange(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
   }
   return (
-    <Action label="Purge" title={`Delete records from ${topic.name}`} typed={topic.name} run={run}>
+    <Action label="Purge" title={`Delete records from ${topic.name}`} plan={plan}>
       <PurgeAmount topic={topic} />
-      <p>The records will be permanently deleted. The topic and its settings are kept.{readers}</p>
+      <p>This cannot be undone. The topic and its settings are kept.</p>
     </Action>
   )
 }
 
-function PurgeAmount({ topic: { records, partitions } }: { readonly topic: TopicRow }): VNode {
+function PurgeAmount({ topic: { partitions } }: { readonly topic: TopicRow }): VNode {
   const isAll = useSignal(true)
   const option = (value: boolean, label: string): VNode => (
     <label class="option">
-      <input
-        type="radio"
-        name="amount"
-        checked={isAll.value === value}
-        onInput={() => {
-          isAll.value = value
-        }}
-      />
+      <input type="radio" name="amount" checked={isAll.value === value} onInput={() => (isAll.value = value)} />
       <b>{label}</b>
     </label>
   )
@@ -41,7 +30,7 @@ function PurgeAmount({ topic: { records, partitions } }: { readonly topic: Topic
     <>
       <fieldset>
         <legend class="hidden">Records to delete</legend>
-        {option(true, `All records, about ${formatCount(records)}`)}
+        {option(true, 'All records')}
         {option(false, 'Records before an offset in one partition')}
       </fieldset>
       {!isAll.value && (
