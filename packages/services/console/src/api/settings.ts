@@ -65,7 +65,7 @@ async function planSettings(call: Call, resource: ConfigResource): Promise<Previ
   const current = await fetchSettings(call, resource)
   const settings = changedSettings(call, current, type === 'broker' ? 'dynamic-broker' : type)
   if (settings.length === 0) return { warnings: ['The settings would not change.'] }
-  await call.kafka.admin().configs.change(resource, validateInput(SettingsChange, call.body), { validateOnly: true })
+  // No `validateOnly` request, because the audit log would list it like a change.
   const cleanupPolicy = current.entries.find((entry) => entry.name === 'cleanup.policy')?.value ?? null
   const loss = await describeRetentionLoss(call, settings, cleanupPolicy)
   const basis = [settings, type === 'topic' && (await fetchTopicId(call))]

@@ -122,7 +122,7 @@ it('counts the records that a shorter retention deletes', async () => {
   for (const safe of ['86400000', '-1']) expect((await set('retention.ms', safe)).confirmation).toBeNull()
   expect((await set('retention.bytes', '30')).confirmation).toBe('orders')
   expect((await set('cleanup.policy', 'compact')).confirmation).toBe('orders')
-  expect(await set('retention.ms', 'soon')).toMatchObject({ error: { code: 'INVALID_CONFIG' } })
+  expect(await (await set('retention.ms', 'soon')).confirm()).toMatchObject({ error: { code: 'INVALID_CONFIG' } })
 })
 
 it("does not overwrite a colleague's change of the same setting", async () => {
