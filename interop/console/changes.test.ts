@@ -220,10 +220,11 @@ test('the second click of a double click does nothing, also after the first has 
 })
 
 test('a cleared number field stays empty', async () => {
-  await page.goto('/create-topic?name=three')
+  await page.goto('/create-topic?name=three&partitions=12')
   await page.getByLabel('Partitions').fill('')
   await page.keyboard.type('3')
   expect(await page.getByLabel('Partitions').inputValue()).toBe('3')
+  await check('create-topic')
   await button('Create topic').click()
   await page.getByRole('heading', { name: 'three' }).waitFor()
   expect((await admin.topics.describe('three'))[0]!.partitions).toHaveLength(3)
@@ -261,6 +262,8 @@ test('the write form refuses a tombstone without a key, and a header without a n
 
 test('Enter ends a line of SQL while suggestions are open', async () => {
   await create('visits')
+  await page.goto('/topics')
+  await page.getByRole('link', { name: 'visits' }).waitFor()
   await page.goto('/sql')
   await replaceText(page, 'Statements', 'select * from ')
   await page.keyboard.type('visits')
@@ -274,8 +277,8 @@ test('Enter ends a line of SQL while suggestions are open', async () => {
 
 test('a stream is dropped from the list, and keeps its topic', async () => {
   await page.goto('/sql')
-  await run(`create stream temp (n int) with (kafka_topic = 'temp', partitions = 1, format = 'json')`)
-  const row = page.getByRole('row', { name: /^TEMP/ })
+  await run(`create stream "te\`mp" (n int) with (kafka_topic = 'temp', partitions = 1, format = 'json')`)
+  const row = page.getByRole('row', { name: /^te`mp/ })
   await button('Drop', row).click()
   await check('drop')
   await confirm('Drop')

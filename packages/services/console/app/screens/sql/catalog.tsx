@@ -23,11 +23,13 @@ async function execute(statements: string): Promise<void> {
   clusterChanges.dispatchEvent(new Event('change'))
 }
 
-const controlQuery = (action: string, id: string): Promise<void> => execute(`${action} \`${id}\``)
+/** Backquotes have no escape. */
+const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
+const controlQuery = (action: string, id: string): Promise<void> => execute(`${action} ${quoted(id)}`)
 
 function Drop({ name, kind, topic }: SqlSourceRow): VNode {
   return (
-    <Action label="Drop" kind="small" title={`Drop ${name}`} run={() => execute(`drop ${kind} \`${name}\``)}>
+    <Action label="Drop" kind="small" title={`Drop ${name}`} run={() => execute(`drop ${kind} ${quoted(name)}`)}>
       <p>The topic {topic} and its records are kept.</p>
     </Action>
   )
@@ -143,7 +145,7 @@ export function Sources({ sources, runExample }: SourcesProps): VNode {
           <button
             class="button small"
             type="button"
-            onClick={() => runExample(`select * from \`${source.name}\` emit changes`)}
+            onClick={() => runExample(`select * from ${quoted(source.name)} emit changes`)}
           >
             Show rows
           </button>{' '}
