@@ -1,6 +1,6 @@
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
 
 it('ottla dlq lists, shows and redrives dead letters', async () => {
@@ -29,4 +29,24 @@ it('ottla dlq lists, shows and redrives dead letters', async () => {
   expect(await output('dlq', 'redrive', 'shipping.dead', '--yes')).toContain('no records are pending')
   expect(await output('dlq', 'show', 'shipping.dead', '-o', 'json')).toBe('[]\n')
   expect(await run('dlq', 'show', 'shiping.dead')).toMatchObject({ code: 3 })
+})
+
+it('ottla dlq redrive leaves the records that fail after its preview', async () => {
+  await using server = await startKafka({ topics: [{ name: 'shipping.dead', partitions: 2 }, 'shipping.retry.0'] })
+  vi.stubEnv('OTTLA_BROKERS', server.bootstrapServers)
+  await using kafka = new Kafka({ brokers: server.brokers })
+  const headers = { '__dlq.errors.group': 'shipping' }
+  const fail = (partition: number) => kafka.producer().send('shipping.dead', { partition, value: 'one', headers })
+  await fail(0)
+  const deadLetters = kafka.admin().deadLetters
+  const prototype = Object.getPrototypeOf(deadLetters) as typeof deadLetters
+  const redrive = deadLetters.redrive.bind(deadLetters)
+  const spy = vi.spyOn(prototype, 'redrive').mockImplementationOnce(async (...args) => {
+    const preview = await redrive(...args)
+    await Promise.all([fail(0), fail(1)])
+    return preview
+  })
+  onTestFinished(() => spy.mockRestore())
+  expect(await output('dlq', 'redrive', 'shipping.dead', '--yes')).toBe('redrove 1 record to group shipping\n')
+  expect(await deadLetters.summarize('shipping.dead')).toMatchObject([{ waiting: 2, redriven: 1 }])
 })

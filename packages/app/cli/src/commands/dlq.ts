@@ -190,7 +190,14 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
     ...(toOriginal === undefined ? {} : { toOriginal }),
     ...(perSecond === undefined ? {} : { perSecond }),
   }
-  let result = await deadLetters.redrive(topic, { ...choice, dryRun: true })
+  // The confirmation does not cover the records that fail after the preview.
+  const ends = new Map<number, number>()
+  const note = ({ partition, offset }: DeadLetter): boolean => {
+    ends.set(partition, offset + 1)
+    return true
+  }
+  const isPreviewed = ({ partition, offset }: DeadLetter): boolean => offset < (ends.get(partition) ?? 0)
+  let result = await deadLetters.redrive(topic, { ...choice, filter: note, dryRun: true })
   if (result.redriven > 0) {
     if (toOriginal !== undefined) {
       const groups = await deadLetters.groupsOf(toOriginal)
@@ -200,7 +207,7 @@ async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptio
     const plan = `This redrives ${describeRedrive(result)}`
     if (options.dryRun === true) print(`${plan}\n`)
     if (await confirmChange(plan, options)) {
-      result = await deadLetters.redrive(topic, choice)
+      result = await deadLetters.redrive(topic, { ...choice, filter: isPreviewed })
       print(`redrove ${describeRedrive(result)}\n`)
     }
   } else if (result.skipped.length === 0) {
