@@ -693,6 +693,8 @@ export interface Flow {
   readonly producers: readonly FlowProducer[]
   /** False if the console is not inside a broker, or the user may not see clients. Then `producers` has no clients. */
   readonly hasClients: boolean
+  /** The names of the connectors that have failed, or have a failed task. */
+  readonly failedConnectors: readonly string[]
   /** Warnings about data that is currently missing from the flow. */
   readonly gaps: readonly string[]
 }

@@ -46,7 +46,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
             <ConsumerGroups data={data} />
             <Events events={data.events} />
           </div>
-          <LoadTiles load={data.load} />
+          <LoadTiles data={data} />
           {offersDemo && data.topics >= DEMO_OFFER_TOPIC_LIMIT && <OfferDemo />}
         </>
       )}

@@ -5,7 +5,7 @@ import { topicPolicy } from '@ottla/base/system-topics'
 import { ledgerTopicOf } from '@ottla/client/dead-letter-headers'
 import { reportTopic } from '@ottla/platform'
 import type { Flow, FlowGroup } from '../api-types.ts'
-import { sinkGroup } from '../connect/rows.ts'
+import { overallStatus, sinkGroup } from '../connect/rows.ts'
 import type { TopicUse } from '../flow/declared.ts'
 import { inferProducers, type Writer } from '../flow/producers.ts'
 import { tagPaths } from '../flow/tags.ts'
@@ -106,6 +106,7 @@ async function buildFlow(given: Call): Promise<Flow> {
       .filter(({ kind, writes }) => kind === 'connector' || writes.length > 0)
       .sort((a, b) => (a.id < b.id ? -1 : 1)),
     hasClients: localState !== undefined,
+    failedConnectors: connect.failed,
     gaps: [
       ...(localState?.silent ?? []).map(
         (id) => `The clients of broker ${id} are missing, because its console is not responding.`,
@@ -142,12 +143,13 @@ interface Connectors {
   readonly sources: Writer[]
   /** The name of each sink, by its group. */
   readonly sinks: Map<string, string>
+  readonly failed: string[]
   readonly uses: TopicUse[]
   readonly gaps: string[]
 }
 
 async function fetchConnectors(call: Call, { hasConnect }: ClusterSnapshot): Promise<Connectors> {
-  const found: Connectors = { sources: [], sinks: new Map(), uses: [], gaps: [] }
+  const found: Connectors = { sources: [], sinks: new Map(), failed: [], uses: [], gaps: [] }
   // In `ottla dev`, a request would start the worker.
   if (!hasConnect || call.connectClusters.isEmpty || !call.isAdministrator) return found
   try {
@@ -161,6 +163,7 @@ async function fetchConnectors(call: Call, { hasConnect }: ClusterSnapshot): Pro
       expanded: { status, info },
       topics,
     } of items) {
+      if (overallStatus(status) === 'failed') found.failed.push(name)
       if (status.type !== 'sink') {
         found.sources.push({ id: name, writes: topics })
         continue

@@ -1,4 +1,5 @@
 import type { Overview, Problem } from '../api-types.ts'
+import type { ConnectorHealth } from '../connect/failed.ts'
 import { describeUnchecked } from '../watch/alerts.ts'
 import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, knownBrokers } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -10,7 +11,7 @@ const SHOWN_EVENTS = 8
 export function buildOverview(
   snapshot: ClusterSnapshot,
   watcher: Watcher,
-  connectors: readonly Problem[],
+  connectors: ConnectorHealth,
   more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'displayName' | 'access' | 'isDemoRunning'>,
 ): Overview {
   const { history, events, outage } = watcher
@@ -31,8 +32,8 @@ export function buildOverview(
     hasUnknownLag: watcher.unchecked.some(({ kinds }) => kinds.includes('behind')),
     hasHiddenTopics: watcher.visibility.hasHiddenTopics,
     isClusterDenied: [...snapshot.storage.failures.values()].includes(CLUSTER_DENIED_TEXT),
-    problems: [...connectors, ...problems].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
-    unchecked: describeUnchecked(watcher),
+    problems: [...connectors.problems, ...problems].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
+    unchecked: [...describeUnchecked(watcher), ...connectors.unchecked],
     activeAlerts: watcher.problems.filter(({ state }) => state !== 'superseded').length,
     readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),
     events: events.slice(0, SHOWN_EVENTS),

@@ -1,5 +1,6 @@
 /** The API's route table. */
 import type { Overview } from '../api-types.ts'
+import { NO_CONNECTORS } from '../connect/failed.ts'
 import type { Route } from '../http/route.ts'
 import { guardRecords } from '../records/guard.ts'
 import { accessRoutes } from './access.ts'
@@ -41,7 +42,7 @@ export const routes: readonly Route[] = [
       const { watcher, failedConnectors, isAdministrator, bootstrap, command, user, displayName, access, demo } = call
       const snapshot = await watcher.latest()
       // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
-      const connectors = isAdministrator && snapshot.hasConnect ? failedConnectors.problems() : []
+      const connectors = isAdministrator && snapshot.hasConnect ? failedConnectors.health() : NO_CONNECTORS
       return buildOverview(snapshot, watcher, connectors, {
         bootstrap,
         command,

@@ -65,6 +65,7 @@ it('shows failed connectors, and no passwords', async () => {
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).problems)
     .toMatchObject([{ kind: 'connector', subject: 'shop', text: 'has failed: no field id' }])
+  expect(await get('/api/flow')).toMatchObject({ failedConnectors: ['shop'] })
   const { entries } = (await get('/api/connectors/shop/settings')) as Settings
   const secrets = entries.filter(({ isSecret }) => isSecret).map(({ name, value }) => [name, value])
   expect(secrets).toEqual([
@@ -72,6 +73,10 @@ it('shows failed connectors, and no passwords', async () => {
     ['redis.uri', null],
     ['connection.url', null],
   ])
+  worker.close()
+  await expect
+    .poll(async () => ((await get('/api/overview')) as Overview).unchecked)
+    .toContainEqual(expect.stringMatching(/^The state of connectors is unknown: no Kafka Connect worker/))
   const none = await serveConsole(broker.bootstrapServers)
   expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }

@@ -6,11 +6,19 @@ import { rootCause } from './reason.ts'
 
 const POLL_INTERVAL_MS = 5000
 
+export interface ConnectorHealth {
+  readonly problems: readonly Problem[]
+  /** Why some connectors could not be checked. */
+  readonly unchecked: readonly string[]
+}
+
+export const NO_CONNECTORS: ConnectorHealth = { problems: [], unchecked: [] }
+
 export class FailedConnectors {
   readonly #clusters: ConnectClusters
   readonly #clock: Clock
   readonly #closed = new AbortController()
-  #problems: readonly Problem[] = []
+  #health = NO_CONNECTORS
   #nextPollMs = -Infinity
 
   constructor(clusters: ConnectClusters, clock: Clock) {
@@ -19,9 +27,9 @@ export class FailedConnectors {
   }
 
   /** Returns the cached result, and refreshes it in the background if it is stale. */
-  problems(): readonly Problem[] {
+  health(): ConnectorHealth {
     if (this.#clock.monotonic() >= this.#nextPollMs) void this.#poll()
-    return this.#problems
+    return this.#health
   }
 
   close(): void {
@@ -31,20 +39,20 @@ export class FailedConnectors {
   async #poll(): Promise<void> {
     this.#nextPollMs = Infinity
     try {
-      const { items } = await this.#clusters.collect(async (worker, qualify) => {
+      const { items, errors } = await this.#clusters.collect(async (worker, qualify) => {
         const found = await worker.get('statuses', '/connectors?expand=status', this.#closed.signal)
         return Object.entries(found).map(([name, { status }]) => ({ subject: qualify(name), status }))
       })
-      this.#problems = items.flatMap(({ subject, status }): Problem[] => {
+      const problems = items.flatMap(({ subject, status }): Problem[] => {
         const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
         if (failed.length === 0) return []
         const reason = rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)
         const text = reason === null ? 'has failed.' : `has failed: ${reason}`
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
-    } catch {
-      // The workers may be at an address unknown to the console. The connectors page reports the error.
-      this.#problems = []
+      this.#health = { problems, unchecked: errors.map((error) => `${error}.`) }
+    } catch (error) {
+      this.#health = { problems: [], unchecked: [`The state of connectors is unknown: ${(error as Error).message}.`] }
     }
     this.#nextPollMs = this.#clock.monotonic() + POLL_INTERVAL_MS
   }

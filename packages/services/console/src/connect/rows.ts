@@ -46,7 +46,7 @@ export function sinkGroup(name: string, config: ExpandedConnector['info']['confi
   return config['consumer.override.group.id'] ?? `connect-${name}`
 }
 
-function overallStatus({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
+export function overallStatus({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
   const states = [connector, ...tasks].map(({ state }) => state)
   if (states.includes('FAILED')) return 'failed'
   if (connector.state === 'PAUSED') return 'paused'

@@ -2742,6 +2742,13 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "boolean",
         "description": "False if the console is not inside a broker, or the user may not see clients. Then `producers` has no clients."
       },
+      "failedConnectors": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The names of the connectors that have failed, or have a failed task."
+      },
       "gaps": {
         "type": "array",
         "items": {
@@ -2756,6 +2763,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "groups",
       "producers",
       "hasClients",
+      "failedConnectors",
       "gaps"
     ],
     "description": "Where records go: from applications to topics, and from there to consumer groups."

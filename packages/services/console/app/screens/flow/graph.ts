@@ -31,7 +31,8 @@ export interface Graph {
 export const MAX_NODES = 36
 const GROUP_KIND_LABELS = { consumer: '', sink: 'sink, ', streams: 'Streams, ', sql: 'SQL, ' } as const
 
-export function buildGraph({ producers, topics, groups }: Flow): Graph {
+export function buildGraph({ producers, topics, groups, failedConnectors }: Flow): Graph {
+  const failed = new Set<string | null>(failedConnectors)
   const node = (kind: FlowNode['kind'], name: string, note: string, isBad = false, speed = 0): FlowNode => ({
     key: `${kind}:${name}`,
     kind,
@@ -41,18 +42,19 @@ export function buildGraph({ producers, topics, groups }: Flow): Graph {
     speed,
   })
   const nodes = [
-    ...producers.map(({ id, kind }) => node(kindOf(kind), id, kind === 'client' ? 'client' : 'source')),
+    ...producers.map(({ id, kind }) =>
+      kind === 'client'
+        ? node('producer', id, 'client')
+        : node(kind, id, failed.has(id) ? 'source, failed' : 'source', failed.has(id)),
+    ),
     ...topics.map(({ name, perSecond }) =>
       node('topic', name, `${formatRate(perSecond)} records/s`, false, perSecond ?? 0),
     ),
-    ...groups.map(({ id, status, lagMs, kind }) =>
-      node(
-        'group',
-        id,
-        GROUP_KIND_LABELS[kind] + (status === 'behind' ? `${formatDuration(lagMs)} behind` : status),
-        status === 'behind' || status === 'stopped',
-      ),
-    ),
+    ...groups.map(({ id, status, lagMs, kind, connector }) => {
+      const state = failed.has(connector) ? 'failed' : status
+      const note = GROUP_KIND_LABELS[kind] + (state === 'behind' ? `${formatDuration(lagMs)} behind` : state)
+      return node('group', id, note, ['failed', 'behind', 'stopped'].includes(state))
+    }),
   ]
   const written = (from: string, names: readonly string[]): Edge[] =>
     names.map((name) => ({ from, to: `topic:${name}` }))

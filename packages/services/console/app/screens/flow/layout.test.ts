@@ -14,6 +14,7 @@ function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flo
     groups,
     producers,
     hasClients: true,
+    failedConnectors: [],
     gaps: [],
   }
 }
@@ -23,6 +24,16 @@ const shop = flowOf(
   [group('billing', ['orders'], ['payments', 'failed']), group('shipping', ['payments']), group('audit', ['orders'])],
   [{ id: 'shop', kind: 'client', writes: ['orders'] }],
 )
+
+it('marks failed sources and sinks', () => {
+  const sink = { ...group('connect-copy', ['orders']), kind: 'sink', connector: 'copy' } as const
+  const sources = ['broken', 'working'].map((id) => ({ id, kind: 'connector', writes: ['orders'] }) as const)
+  const { nodes } = buildGraph({ ...flowOf(['orders'], [sink], sources), failedConnectors: ['broken', 'copy'] })
+  expect(nodes.filter(({ isBad }) => isBad).map(({ name, note }) => `${name}: ${note}`)).toEqual([
+    'broken: source, failed',
+    'connect-copy: sink, failed',
+  ])
+})
 
 it('places each application after the topics that it reads', () => {
   const { positions } = computeLayout(buildGraph(shop), () => 64, 0)
