@@ -213,6 +213,11 @@ it('adds permissions, and says which rule decides', async () => {
     await get(`${base}/api/acls/check?principal=User:alice&resource=topic&name=orders&operation=${operation}`)
   const named = { ...acl, host: 'example.com' }
   expect(await send('POST', `${base}/api/acls`, { acls: [named] })).toMatchObject({ status: 400 })
+  for (const name of ['User:bob', 'carol ', '..']) {
+    const acls = [{ ...acl, principal: `User:${name}` }]
+    expect(await send('POST', `${base}/api/acls`, { acls })).toMatchObject({ status: 400 })
+    expect(await send('POST', `${base}/api/users`, { name, password: 'secret' })).toMatchObject({ status: 400 })
+  }
   expect(await send('POST', `${base}/api/acls`, { acls: [acl] })).toMatchObject({ status: 200 })
   expect(await get(`${base}/api/acls`)).toEqual({ acls: [acl] })
   expect(await check('describe')).toMatchObject({ isAllowed: true, reason: 'rule', rule: acl, knowsSuperUsers: false })

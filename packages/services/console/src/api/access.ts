@@ -39,6 +39,7 @@ export const accessRoutes: readonly Route[] = [
         const advice = 'Use an IP address, or a network such as 10.0.0.0/8'
         throw new ApiError(400, 'INVALID_REQUEST', `the host ${named.host} would match no client. ${advice}`)
       }
+      for (const { principal } of acls) checkUserName(principal.slice(principal.indexOf(':') + 1))
       await call.kafka.admin().acls.create(acls)
       return await completeChange(call, 'permissions added', { acls: acls.map(formatAcl).join(', ') })
     },
@@ -108,6 +109,7 @@ export const accessRoutes: readonly Route[] = [
       const { users } = call.kafka.admin()
       const old = (await users.list()).find((user) => user.name === name)?.credentials ?? []
       if (exists === false && old.length > 0) throw new ApiError(409, 'ALREADY_EXISTS', `user "${name}" already exists`)
+      if (old.length === 0) checkUserName(name)
       if (exists && old.length === 0) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `user "${name}" does not exist`)
       // Clients choose the mechanism, so the old password must not stay valid for one of them.
       const mechanisms = new Set([...old.map(({ mechanism }) => mechanism), 'scram-sha-512' as const])
@@ -132,6 +134,14 @@ export const accessRoutes: readonly Route[] = [
   },
 ]
 
+/** Brokers accept these names, but they are slips of the hand that match no client, or that no URL can name. */
+function checkUserName(name: string): void {
+  const intended = name.trim().replace(/^User:/, '')
+  if (intended !== name)
+    throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}". Did you mean "${intended}"?`)
+  if (/^\.\.?$/.test(name)) throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}"`)
+}
+
 /** null if the cluster has no authorizer, so that everybody may do everything. */
 async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promise<Acl[] | null> {
   try {
@@ -145,6 +155,7 @@ async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Prom
 async function checkAccess(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
+  checkUserName(principal.slice(principal.indexOf(':') + 1))
   const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
   const acls = await listAcls(call)
   const knowsSuperUsers = authorizer !== null

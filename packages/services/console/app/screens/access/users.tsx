@@ -6,6 +6,7 @@ import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
+import { overview } from '../../state/overview.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
@@ -48,6 +49,7 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
       </Action>{' '}
       <Action label="Delete" permission="administer" kind="small" title={`Delete the user ${name}?`} run={remove}>
         <p>{name} will no longer be able to log in. The ACLs remain, and apply to any new user with this name.</p>
+        {overview.value.data?.user === `User:${name}` && <p class="warn-text">You are logged in as this user.</p>}
       </Action>
     </>
   )
