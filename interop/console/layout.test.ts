@@ -85,7 +85,7 @@ const VISITS: Readonly<Record<string, Visit>> = {
   clients: { path: '/clients', text: 'worker.', columns: ['Client id', 'Records/s'] },
   transactions: { path: '/transactions', text: TRANSACTIONAL_ID, columns: ['Transactional id', 'State'] },
   transaction: { path: `/transaction?id=${TRANSACTIONAL_ID}`, text: TOPIC },
-  quotas: { path: '/quotas', text: USER },
+  quotas: { path: '/quotas', text: USER, columns: ['Applies to', 'Limit', 'Actions'] },
   cluster: { path: '/cluster', text: 'Controllers' },
   reassign: { path: '/move-partitions', text: 'No reassignment needed' },
   mirrors: { path: '/mirrors', text: TOPIC, columns: ['Topic', 'State', 'Lag'] },

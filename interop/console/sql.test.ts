@@ -117,7 +117,7 @@ select page, n from sessions emit changes`)
 test('a query shows its skipped records, and can be paused and resumed', async () => {
   const confirm = async (name: string): Promise<void> => {
     await page
-      .getByRole('row', { name: /orders COPIED/ })
+      .getByRole('row', { name: /^CSAS_COPIED/ })
       .getByRole('button', { name })
       .click()
     await page.getByRole('dialog').getByRole('button', { name }).click()
@@ -133,6 +133,9 @@ create stream copied as select * from typed`)
   await producer.sendBatch('orders', [order('EU', 1), order('US', 2)])
   await row(/Paused orders COPIED \S+ 2 /)
   await check('paused')
+  await page.setViewportSize({ width: 390, height: 1400 })
+  await check('phone')
   await confirm('Resume')
+  await page.setViewportSize({ width: 1440, height: 1000 })
   await row(/Running orders COPIED \S+ 0 /)
 })

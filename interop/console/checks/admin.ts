@@ -13,7 +13,7 @@ export async function readQuotas(page: Page, bootstrap: string): Promise<void> {
   await quotas.set({ ip: '10.0.0.1' }, { connection_creation_rate: 20 })
   await page.goto('/quotas')
   await page.getByRole('row', { name: 'user alice, default client id Produce producer_byte_rate 5 MB/s' }).waitFor()
-  await page.getByRole('row', { name: /^IP address 10.0.0.1 .* 20\/s$/ }).waitFor()
+  await page.getByRole('row', { name: /^IP address 10.0.0.1 .* 20\/s Change Remove$/ }).waitFor()
   expect(await problemsOf(page, 'quotas')).toEqual([])
 
   // One request, because Apache Kafka would commit each `quotas.set` separately.
@@ -26,7 +26,7 @@ export async function readQuotas(page: Page, bootstrap: string): Promise<void> {
   await page.locator('table[aria-rowcount="2104"]').waitFor()
   expect(await page.getByRole('row').count()).toBeLessThan(100)
   await page.getByRole('searchbox').fill('tenant-699 consume')
-  await page.getByRole('row', { name: /^user tenant-699 .* 2 KB\/s$/ }).waitFor()
+  await page.getByRole('row', { name: /^user tenant-699 .* 2 KB\/s Change Remove$/ }).waitFor()
 }
 
 export async function readTransactions(page: Page, bootstrap: string): Promise<void> {

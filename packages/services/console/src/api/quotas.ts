@@ -1,7 +1,24 @@
-/** The route for client quotas (KIP-546). */
-import type { Call, Route } from '../http/route.ts'
+/** The routes for client quotas (KIP-546). */
+import { isDeepStrictEqual } from 'node:util'
+import { jsonObject, validateInput } from '@ottla/http'
+import * as v from 'valibot'
+import type { Call, Preview, Route } from '../http/route.ts'
 import type { QuotaList } from '../operation-types.ts'
 import { POLL_OPTIONS } from '../watch/snapshot.ts'
+import { completeChange } from './topics.ts'
+
+const ENTITY_TYPES = ['user', 'client-id', 'ip'] as const
+
+const QuotaChange = jsonObject({
+  entity: v.pipe(
+    v.array(jsonObject({ type: v.picklist(ENTITY_TYPES), name: v.nullable(v.string()) })),
+    v.nonEmpty('must name a user, a client id or an IP address'),
+    v.check((parts) => new Set(parts.map(({ type }) => type)).size === parts.length, 'must not repeat a type'),
+    v.transform((parts) => Object.fromEntries(parts.map(({ type, name }) => [type, name]))),
+  ),
+  key: v.string(),
+  value: v.nullable(v.pipe(v.number(), v.gtValue(0, 'must be greater than 0'))),
+})
 
 export const quotaRoutes: readonly Route[] = [
   {
@@ -12,9 +29,35 @@ export const quotaRoutes: readonly Route[] = [
     responseType: 'QuotaList',
     run: listQuotas,
   },
+  {
+    method: 'PATCH',
+    path: '/api/quotas',
+    permission: 'administer',
+    summary: 'Sets one quota, or removes it if `value` is null. The body is an entry from the list of quotas',
+    responseType: 'Done',
+    body: QuotaChange,
+    plan: planQuota,
+    run: async (call) => {
+      const { entity, key, value } = validateInput(QuotaChange, call.body)
+      await call.kafka.admin().quotas.set(entity, { [key]: value })
+      return await completeChange(call, 'quota changed', {
+        entity: JSON.stringify(entity),
+        key,
+        value: value ?? 'none',
+      })
+    },
+  },
 ]
 
-const ENTITY_TYPES = ['user', 'client-id', 'ip'] as const
+async function planQuota({ kafka, body, signal }: Call): Promise<Preview> {
+  const { entity, key, value } = validateInput(QuotaChange, body)
+  // The filter also matches the entities that have further parts.
+  const found = await kafka.admin().quotas.list(entity, { signal })
+  const before = found.find((quota) => isDeepStrictEqual(quota.entity, entity))?.values[key] ?? null
+  if (before === value) return { warnings: ['The quota would not change.'] }
+  const after = value === null ? null : String(value)
+  return { settings: [{ name: key, before: String(before ?? ''), after, isReset: after === null }], basis: before }
+}
 
 async function listQuotas({ kafka, signal }: Call): Promise<QuotaList> {
   const quotas = await kafka.admin().quotas.list({}, { ...POLL_OPTIONS, signal })

@@ -40,6 +40,7 @@ const ADMIN_CHANGES = [
   'DELETE /api/acls',
   'POST /api/users',
   'DELETE /api/users/{user}',
+  'PATCH /api/quotas',
   'PATCH /api/brokers/{broker}/settings',
   'POST /api/moves',
   'DELETE /api/moves',

@@ -56,6 +56,25 @@ it('redrives and deletes only the previewed records, and only once', async () =>
   expect(await plan.confirm()).toMatchObject(STALE)
 })
 
+it('changes a quota only if it is still the previewed one', async () => {
+  const { kafka, preview } = await setUp()
+  const { quotas } = kafka.admin()
+  const key = 'producer_byte_rate'
+  const entity = [{ type: 'user', name: 'alice' }]
+  const set = async (value: number): Promise<void> => {
+    await quotas.set({ user: 'alice' }, { [key]: value })
+    await expect.poll(() => quotas.list()).toContainEqual({ entity: { user: 'alice' }, values: { [key]: value } })
+  }
+  await quotas.set({ user: 'alice', 'client-id': 'shop' }, { [key]: 7 })
+  await set(1000)
+  const stale = await preview('PATCH quotas', { entity, key, value: 2000 })
+  expect(stale.settings).toEqual([{ name: key, before: '1000', after: '2000', isReset: false }])
+  await set(3000)
+  expect(await stale.confirm()).toMatchObject(STALE)
+  expect(await (await preview('PATCH quotas', { entity, key, value: null })).confirm()).toEqual({})
+  await expect.poll(() => quotas.list()).toMatchObject([{ values: { [key]: 7 } }])
+})
+
 it('warns about a redrive to a deleted group, also if it is deleted after the preview', async () => {
   const { kafka, fail, preview } = await setUp()
   await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 0 })

@@ -11,7 +11,7 @@ import { Tabs } from '../../components/tabs.tsx'
 import { Title } from '../../components/title.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
 import { plural } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
+import { previewChange } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { currentUrl, navigate } from '../../state/route.ts'
 
@@ -92,16 +92,10 @@ function Summary({ data }: { readonly data: GroupPage | null }): VNode {
 }
 
 function DeleteGroupButton({ id }: { readonly id: string }): VNode {
-  const run = async (): Promise<void> => {
-    await callApi(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
-    navigate('/groups')
-  }
+  const plan = () => previewChange(`/api/groups/${encodeGroupSegment(id)}`, { method: 'DELETE', body: {} })
   return (
-    <Action label="Delete" title={`Delete the group ${id}`} typed={id} run={run}>
-      <p>
-        This deletes the committed offsets. If the consumers restart, they begin as a new group. Records are not
-        deleted.
-      </p>
+    <Action label="Delete" title={`Delete the group ${id}`} plan={plan} done={() => navigate('/groups')}>
+      <p>If the consumers restart, they begin as a new group. Records are not deleted.</p>
     </Action>
   )
 }

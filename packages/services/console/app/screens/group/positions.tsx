@@ -156,7 +156,7 @@ function MemberRows({ group, member, parts, lateMs, isGrowing }: MemberRowsProps
           </td>
           <td class="n row-actions">
             <a
-              class={`button quiet small wide ${unread === '0' ? 'invisible' : ''}`}
+              class={`button quiet small ${unread === '0' ? 'invisible' : ''}`}
               href={resetHref(group, { topic, partition, to: 'skip' })}
               aria-label={`Skip the next record of partition ${partition}`}
             >

@@ -94,7 +94,7 @@ const queryColumns: readonly Column<SqlQueryRow>[] = [
   { id: 'unread', head: 'Lag', kind: 'n', cell: ({ unread }) => formatCount(unread) },
   { id: 'behind', head: 'Time lag', kind: 'n wide', cell: ({ lagMs }) => <TimeLag ms={lagMs} /> },
   { id: 'problems', head: 'Problems', kind: 'n wide', cell: problemsCell },
-  { id: 'end', head: 'Actions', kind: 'n wide', cell: actionsCell },
+  { id: 'end', head: 'Actions', kind: 'n row-actions', cell: actionsCell },
 ]
 
 export function Queries({ queries }: { readonly queries: readonly SqlQueryRow[] }): VNode {

@@ -58,6 +58,9 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
                   {reasons === null ? 'Loading failure reasons …' : `${plural(waiting, 'dead letter')} pending`}
                 </h2>
                 <span class="end" />
+                <button class="button quiet" type="button" onClick={() => void load()}>
+                  Refresh
+                </button>
                 {reasons !== null && <RedriveButton {...shared} reasons={reasons} only={null} />}
               </div>
               <Table label="Reasons" kind="reasons" columns={columnsOf(shared)} rows={reasons} keyOf={nameOf} />
