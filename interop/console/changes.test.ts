@@ -57,6 +57,10 @@ test('a stale plan changes nothing, and its replacement needs a new confirmation
   await page.goto('/topics/scratch')
   await button('Delete').click()
   await dialog.locator('input:focus').fill('scratch')
+  // Like a tab in the background, the page does not poll, and so cannot notice that the topic was gone.
+  await page.route('**/api/topics/scratch', async (route) => {
+    if ('content-type' in route.request().headers()) await route.continue()
+  })
   await admin.topics.delete('scratch')
   await create('scratch')
   await write('scratch', 3)
@@ -72,6 +76,7 @@ test('a stale plan changes nothing, and its replacement needs a new confirmation
   await check('purge')
   await confirm('Purge')
   expect(await range('scratch')).toEqual([3, 5])
+  await page.unrouteAll()
 })
 
 test('a shorter retention shows its unit and the records that it deletes', async () => {
@@ -325,4 +330,18 @@ test('a group is not deleted if it has begun to read another topic since the pre
   await page.getByLabel('to confirm').fill('leaver')
   await confirm('Delete')
   expect((await admin.groups.list()).map(({ groupId }) => groupId)).not.toContain('leaver')
+})
+
+test('a page drops the records and the topic that a colleague has deleted', async () => {
+  await create('fleeting')
+  await producer.sendBatch('fleeting', [{ value: 'older' }, { value: 'newer' }])
+  await page.goto('/topics/fleeting')
+  await page.getByText('older').waitFor()
+  await admin.topics.deleteRecords([{ topic: 'fleeting', partition: 0, offset: 1 }])
+  await page.getByText('older').waitFor({ state: 'detached' })
+  expect(await page.getByText('newer', { exact: true }).count()).toBe(1)
+  await admin.topics.delete('fleeting')
+  await page.getByText('does not exist').first().waitFor()
+  expect(await button('Purge').count()).toBe(0)
+  await check('deleted')
 })

@@ -10,11 +10,14 @@ export class CallError extends Error {
   readonly code: string
   /** For invalid SQL: the character offset of the error. */
   readonly offset: number | null
+  /** True if the requested object does not exist. */
+  readonly isNotFound: boolean
 
-  constructor(message: string, code = '', offset: number | null = null) {
+  constructor(message: string, code = '', offset: number | null = null, isNotFound = false) {
     super(message)
     this.code = code
     this.offset = offset
+    this.isNotFound = isNotFound
   }
 }
 
@@ -74,5 +77,5 @@ export async function sendRequest(path: string, options: CallOptions): Promise<R
   if (response.headers.get('content-type') !== 'application/json') throw new CallError(text)
   const { message, code, offset } = (JSON.parse(text) as ApiFailure).error
   if (code === 'LOGIN_REQUIRED') needsLogin.value = true
-  throw new CallError(message, code, offset)
+  throw new CallError(message, code, offset, response.status === 404)
 }

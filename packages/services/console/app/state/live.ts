@@ -1,10 +1,10 @@
 /** Polls API data while a page shows it. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect } from 'preact/hooks'
-import { callApi, clusterChanges, errorCodeOf } from './api.ts'
+import { CallError, callApi, clusterChanges, errorCodeOf } from './api.ts'
 
 export interface Live<T> {
-  /** null until the first response. Stays when a later call fails. */
+  /** null until the first response. Stays when a later call fails, unless the object is gone. */
   readonly data: T | null
   /** The failure of the last call. */
   readonly error: string | null
@@ -27,7 +27,8 @@ export function poll<T>(path: string, update: (change: Partial<Live<T>>) => void
         update({ data: await callApi<T>(path, { signal: end.signal }), error: null, errorCode: '' })
       } catch (error) {
         if (end.signal.aborted) return
-        update({ error: (error as Error).message, errorCode: errorCodeOf(error) })
+        const isGone = error instanceof CallError && error.isNotFound
+        update({ error: (error as Error).message, errorCode: errorCodeOf(error), ...(isGone && { data: null }) })
       }
       const rest = (performance.now() - begin) / MAX_DUTY_CYCLE
       await pause(Math.max(INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest)), end.signal)

@@ -50,6 +50,8 @@ export const connectorRoutes: readonly Route[] = [
     run: async (call) => {
       const { name: connector, settings: config } = validateInput(NewConnector, call.body)
       const { worker, name } = requireClusters(call).locate(connector)
+      // A worker accepts these names, but no URL could reach the connector afterwards.
+      if (/^\.\.?$/.test(name)) throw new ApiError(400, 'INVALID_REQUEST', `invalid connector name "${name}"`)
       await worker.request('connector', '/connectors', { body: { name, config }, signal: call.signal })
       return await completeChange(call, 'connector created', { connector })
     },

@@ -73,6 +73,10 @@ it('shows failed connectors, and no passwords', async () => {
     ['redis.uri', null],
     ['connection.url', null],
   ])
+  const dots = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":".."}' }
+  expect(await (await fetch(`${url}/api/connectors`, dots)).json()).toMatchObject({
+    error: { message: 'invalid connector name ".."' },
+  })
   worker.close()
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).unchecked)

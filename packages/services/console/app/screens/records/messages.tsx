@@ -3,6 +3,7 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
+import type { PartitionRow } from '../../../src/api-types.ts'
 import { MaskNotice } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
@@ -24,7 +25,12 @@ const PROMPTS = new Map([
   ['group', ['Choose a group', 'The list begins with the first record that the group has not committed.']],
 ])
 
-export function Messages({ name }: { readonly name: string }): VNode {
+interface MessagesProps {
+  readonly name: string
+  readonly partitions: readonly PartitionRow[]
+}
+
+export function Messages({ name, partitions }: MessagesProps): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
   // Incremented to change the URL, which repeats the search.
   const again = useSignal(0)
@@ -42,7 +48,8 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
   const control = useSearch(prompt === undefined && proto.parameters !== null ? searched : null, isLive, isReading)
-  const { search, loadMore } = control
+  const { search, loadMore, dropDeleted } = control
+  useEffect(() => dropDeleted(partitions), [partitions.map(({ start }) => start).join()])
   const { records, error, reached, isRunning, maskFailure, understood } = search.value
   useInfiniteScroll(loadMore, searched, isRunning)
   const chosen = queryParam('record')

@@ -1,6 +1,7 @@
 /** The state of a record search, which loads more as the user scrolls. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
+import type { PartitionRow } from '../../../src/api-types.ts'
 import type { FoundRecords, RecordOutcome, RecordRow, SkippedPartition } from '../../../src/record-types.ts'
 import { mergeSkipped } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
@@ -33,6 +34,8 @@ export interface SearchControl {
   readonly stop: () => void
   readonly loadMore: () => void
   readonly showPending: () => void
+  /** Removes the records that a purge or retention has deleted since they were found. */
+  readonly dropDeleted: (partitions: readonly PartitionRow[]) => void
 }
 
 export function recordPosition({ partition, offset }: Pick<RecordRow, 'partition' | 'offset'>): string {
@@ -131,6 +134,12 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     },
     showPending: () => {
       search.value = { ...search.value, ...withNewest(search.value, [], false) }
+    },
+    dropDeleted: (partitions) => {
+      const starts = new Map(partitions.map(({ partition, start }) => [partition, Number(start)]))
+      const exists = ({ partition, offset }: RecordRow): boolean => Number(offset) >= (starts.get(partition) ?? 0)
+      const { records, pending } = search.value
+      search.value = { ...search.value, records: records.filter(exists), pending: pending.filter(exists) }
     },
   }
 }

@@ -5,7 +5,13 @@ import { formatExact, plural } from '../../format.ts'
 import { shownPart } from './chart.ts'
 import { ResultChart } from './result-chart.tsx'
 
-export function Result({ result, isRunning }: { readonly result: SqlResult; readonly isRunning: boolean }): VNode {
+interface ResultProps {
+  readonly result: SqlResult
+  readonly isRunning: boolean
+  readonly isComplete: boolean
+}
+
+export function Result({ result, isRunning, isComplete }: ResultProps): VNode {
   const { columns, rows, total, kind, isCaughtUp } = result
   const part = `the ${shownPart(result)}`
   const amount = kind === 'first' ? `Showing ${part} ${formatExact(rows.length)} rows` : plural(total, 'row')
@@ -18,6 +24,7 @@ export function Result({ result, isRunning }: { readonly result: SqlResult; read
           {kind !== 'first' && total > rows.length && `, showing ${part} ${formatExact(rows.length)}`}
         </span>
         {isRunning && <span class="is ok">{isCaughtUp ? 'Live' : 'Catching up'}</span>}
+        {!isRunning && !isComplete && <span class="is warn">Stopped, so the result may be incomplete</span>}
       </div>
       <ResultChart result={result} />
       {rows.length > 0 && (

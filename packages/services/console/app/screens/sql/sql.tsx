@@ -23,12 +23,14 @@ const MAX_NOTES = 8
 interface Run {
   readonly statements: string
   readonly isRunning: boolean
+  /** True once the statements have ended by themselves, and without an error. */
+  readonly isComplete: boolean
   readonly result: SqlResult | null
   readonly notes: readonly string[]
   readonly error: CallError | null
 }
 
-const NO_RUN: Run = { statements: '', isRunning: false, result: null, notes: [], error: null }
+const NO_RUN: Run = { statements: '', isRunning: false, isComplete: false, result: null, notes: [], error: null }
 
 interface Execution {
   readonly run: Run
@@ -62,6 +64,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
           if (note !== undefined) update({ notes: [...new Set(run.value.notes).add(note)].slice(-MAX_NOTES) })
         },
       )
+      update({ isComplete: !controller.signal.aborted })
     } catch (failure) {
       update({ error: failure as CallError })
     }
@@ -128,7 +131,7 @@ export function Sql(): VNode {
           {notes.join('\n')}
         </p>
       )}
-      {result !== null && <Result result={result} isRunning={isRunning} />}
+      {result !== null && <Result result={result} isRunning={isRunning} isComplete={run.isComplete} />}
       {run === NO_RUN && error === null && <Examples runExample={runExample} />}
       {data === null ? <Loading error={error} /> : <Queries queries={data.queries} />}
       {data !== null && data.sources.length > 0 && <Sources sources={data.sources} runExample={runExample} />}

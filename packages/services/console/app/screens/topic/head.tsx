@@ -19,6 +19,7 @@ interface TopicFrameProps {
 export function TopicFrame({ name, children }: TopicFrameProps): VNode {
   const live = useLive<TopicPage>(`/api/topics/${encodeURIComponent(name)}`).value
   const path = `/topics/${encodeURIComponent(name)}`
+  const isGone = live.errorCode === 'UNKNOWN_TOPIC_OR_PARTITION'
   return (
     <>
       <div class="head">
@@ -33,7 +34,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
         {live.data !== null && <TopicActions topic={live.data.topic} />}
       </div>
       <Summary topic={live.data?.topic ?? null} />
-      {live.data?.topic.isInternal !== true && <About name={name} />}
+      {!isGone && live.data?.topic.isInternal !== true && <About name={name} />}
       <Tabs
         label="Topic"
         tabs={[
