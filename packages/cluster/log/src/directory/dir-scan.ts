@@ -66,8 +66,8 @@ export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
     const partition = parsePartitionDir(name)
     if (partition === null) return []
     const offsets: Partial<Record<CheckpointName, number>> = {}
-    for (const [checkpoint, entries] of checkpoints) {
-      const offset = entries.get(name)
+    for (const [checkpoint, listed] of checkpoints) {
+      const offset = listed.get(name)
       if (offset !== undefined) offsets[checkpoint] = offset
     }
     return [{ ...partition, name, offsets }]
@@ -75,7 +75,9 @@ export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
   const partitions: FoundPartition[] = []
   const deleted: string[] = []
   const future: { name: string; path: string }[] = []
-  for (const { name, isDirectory } of await listLogDir(disk, dir.path)) {
+  const entries = await listLogDir(disk, dir.path)
+  dir.wasEmpty = entries.every(({ isDirectory }) => !isDirectory)
+  for (const { name, isDirectory } of entries) {
     if (!isDirectory || name === METADATA_DIR) continue
     if (name.endsWith(DELETE_DIR_SUFFIX)) deleted.push(`${dir.path}/${name}`)
     if (name.endsWith(FUTURE_DIR_SUFFIX)) {

@@ -35,6 +35,8 @@ export class LogDir {
   readonly cleanShutdown: CleanShutdownMarker | null
   readonly losses: LossLedger
   readonly inventory: SegmentInventory
+  /** True if the scan at startup found no log, as in a directory that has just been formatted. */
+  wasEmpty = false
   readonly #world: LogWorld
   readonly #lock: DiskLock
   #failure: Error | null = null
@@ -45,7 +47,6 @@ export class LogDir {
   #listsLogs = false
   #listedLogs: ReadonlySet<string> = new Set()
   #lacksRecoveryPoints = false
-  #wasEmpty = false
   #isCaseInsensitive = false
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
@@ -96,7 +97,6 @@ export class LogDir {
       dir.#reliesOnPageCache = flushMarker?.pageCacheId !== undefined
       dir.#listsLogs = flushMarker?.listsLogs === true && flushMarker.brokerEpoch === dir.#flushedEpoch
       dir.#isCaseInsensitive = isCaseInsensitive
-      dir.#wasEmpty = dir.#flushedEpoch < 0 && (await disk.list(path)).every(({ isDirectory }) => !isDirectory)
       return dir
     } catch (error) {
       await lock.release()
@@ -114,10 +114,6 @@ export class LogDir {
   /** True unless the broker shut down cleanly after it last registered. */
   get hasCrashed(): boolean {
     return (this.cleanShutdown?.brokerEpoch ?? -1) < 0
-  }
-  /** True if it had neither a valid marker nor a log at startup, like a directory that has just been formatted. */
-  get wasEmpty(): boolean {
-    return this.#wasEmpty
   }
   /** True if the checkpoint that shows which logs had records was missing or damaged at startup. */
   get lacksRecoveryPoints(): boolean {
