@@ -37,6 +37,7 @@ export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './capture-time.ts'
 export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
 export { findDeclaredSubjects } from './declared-subjects.ts'
+/** @internal It calls an internal method of the client, which the published types omit. */
 export { type LagSummary, type MeasuredLag, measureLag, summarizeLag } from './group-lag.ts'
 export {
   checkHealth,
