@@ -128,7 +128,8 @@ function draftOf(record: WholeRecord, failed: DeadLetterCopy | null): Draft {
     payloads.some((payload) => payload !== null && textOf(bytesOf(payload)) === null)
   const decoded = decodedValueOf(value)
   const parts = { value: decoded === null ? [value] : [], headers: all }
-  const base64 = (['value', 'headers'] as const).filter((part) => isBytes(parts[part]))
+  const isMixed = parts.value.some((payload) => payload && lineEndingsOf(textOf(bytesOf(payload)) ?? '').length > 1)
+  const base64 = (['value', 'headers'] as const).filter((part) => isBytes(parts[part]) || (part === 'value' && isMixed))
   const show = (part: keyof typeof parts, payload: Payload | null): string | null =>
     payload === null ? null : base64.includes(part) ? payload.base64 : textOf(bytesOf(payload))!
   return {
@@ -140,6 +141,11 @@ function draftOf(record: WholeRecord, failed: DeadLetterCopy | null): Draft {
     decoded,
     failed,
   }
+}
+
+/** An editor turns every line ending into LF, so it can hold only text with one kind. */
+function lineEndingsOf(text: string): string[] {
+  return [...new Set(text.match(/\r\n?|\n/g))]
 }
 
 function decodedValueOf(value: Payload | null): Draft['decoded'] {
@@ -184,8 +190,8 @@ function valueFields({ source, text, schemaId }: ValueInput, initial: Draft, sho
   const original = text === null ? null : initial.decoded
   const example = schemaId === null ? undefined : original?.base64.slice(0, EXAMPLE_LENGTH)
   const encoding = { schemaId, decodedWith: original?.id, example }
-  // A textarea normalizes line endings.
-  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, ...encoding }
+  const restored = text?.replaceAll(/\r\n?|\n/g, lineEndingsOf(shown)[0] ?? '\n') ?? null
+  if (restored !== shown) return { value: restored, ...encoding }
   // An unedited value keeps its exact bytes and whitespace.
   return initial.decoded?.id === schemaId
     ? { value: initial.decoded.base64, base64: ['value'] }
