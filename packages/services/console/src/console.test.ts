@@ -213,7 +213,13 @@ it('adds permissions, and says which rule decides', async () => {
     await get(`${base}/api/acls/check?principal=User:alice&resource=topic&name=orders&operation=${operation}`)
   const named = { ...acl, host: 'example.com' }
   expect(await send('POST', `${base}/api/acls`, { acls: [named] })).toMatchObject({ status: 400 })
+  for (const name of ['ord*', 'pay, logs']) {
+    const acls = [{ ...acl, pattern: 'literal', name }]
+    expect(await send('POST', `${base}/api/acls`, { acls })).toMatchObject({ status: 400 })
+  }
   for (const name of ['User:bob', 'carol ', '..']) {
+    const quota = { entity: [{ type: 'user', name }], key: 'producer_byte_rate', value: 1000 }
+    expect(await send('PATCH', `${base}/api/quotas`, quota)).toMatchObject({ status: 400 })
     const acls = [{ ...acl, principal: `User:${name}` }]
     expect(await send('POST', `${base}/api/acls`, { acls })).toMatchObject({ status: 400 })
     expect(await send('POST', `${base}/api/users`, { name, password: 'secret' })).toMatchObject({ status: 400 })

@@ -40,6 +40,11 @@ export const accessRoutes: readonly Route[] = [
         throw new ApiError(400, 'INVALID_REQUEST', `the host ${named.host} would match no client. ${advice}`)
       }
       for (const { principal } of acls) checkUserName(principal.slice(principal.indexOf(':') + 1))
+      const odd = acls.find(({ resource, name }) => resource === 'topic' && !/^(?:\*|[\w.-]+)$/.test(name))
+      if (odd !== undefined) {
+        const advice = 'Name one topic, or match the start of its name as a prefix, without *'
+        throw new ApiError(400, 'INVALID_REQUEST', `"${odd.name}" would match no topic. ${advice}`)
+      }
       await call.kafka.admin().acls.create(acls)
       return await completeChange(call, 'permissions added', { acls: acls.map(formatAcl).join(', ') })
     },
@@ -135,10 +140,11 @@ export const accessRoutes: readonly Route[] = [
 ]
 
 /** Brokers accept these names, but they are slips of the hand that match no client, or that no URL can name. */
-function checkUserName(name: string): void {
+export function checkUserName(name: string): void {
   const intended = name.trim().replace(/^User:/, '')
-  if (intended !== name)
+  if (intended !== name) {
     throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}". Did you mean "${intended}"?`)
+  }
   if (/^\.\.?$/.test(name)) throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}"`)
 }
 

@@ -5,6 +5,7 @@ import * as v from 'valibot'
 import type { Call, Preview, Route } from '../http/route.ts'
 import type { QuotaList } from '../operation-types.ts'
 import { POLL_OPTIONS } from '../watch/snapshot.ts'
+import { checkUserName } from './access.ts'
 import { completeChange } from './topics.ts'
 
 const ENTITY_TYPES = ['user', 'client-id', 'ip'] as const
@@ -38,7 +39,7 @@ export const quotaRoutes: readonly Route[] = [
     body: QuotaChange,
     plan: planQuota,
     run: async (call) => {
-      const { entity, key, value } = validateInput(QuotaChange, call.body)
+      const { entity, key, value } = parseChange(call.body)
       await call.kafka.admin().quotas.set(entity, { [key]: value })
       return await completeChange(call, 'quota changed', {
         entity: JSON.stringify(entity),
@@ -49,8 +50,15 @@ export const quotaRoutes: readonly Route[] = [
   },
 ]
 
+function parseChange(body: unknown): v.InferOutput<typeof QuotaChange> {
+  const change = validateInput(QuotaChange, body)
+  const { user } = change.entity
+  if (change.value !== null && typeof user === 'string') checkUserName(user)
+  return change
+}
+
 async function planQuota({ kafka, body, signal }: Call): Promise<Preview> {
-  const { entity, key, value } = validateInput(QuotaChange, body)
+  const { entity, key, value } = parseChange(body)
   // The filter also matches the entities that have further parts.
   const found = await kafka.admin().quotas.list(entity, { signal })
   const before = found.find((quota) => isDeepStrictEqual(quota.entity, entity))?.values[key] ?? null

@@ -153,7 +153,7 @@ async function withNewOffsets(
 async function topicPage(call: Call): Promise<TopicPage> {
   const { watcher, path } = call
   const snapshot = await watcher.latest()
-  const topic = await withNewOffsets(call, snapshot, requireTopic(snapshot, path['topic']!))
+  const topic = await withNewOffsets(call, snapshot, requireTopic(call, snapshot, path['topic']!))
   const { name } = topic.info
   const readers = [...snapshot.groups.values()].flatMap((group) => {
     if (!group.topics.includes(name)) return []
@@ -179,10 +179,11 @@ function loadOf(topic: TopicState, { time }: ClusterSnapshot, { history, partiti
   return { written: rates('written'), read: rates('consumed'), ...partitionWrites.of(topic) }
 }
 
-export function requireTopic(snapshot: ClusterSnapshot, name: string): TopicState {
+function requireTopic({ watcher }: Call, snapshot: ClusterSnapshot, name: string): TopicState {
   const topic = snapshot.topics.get(name)
-  if (topic === undefined) throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic "${name}" does not exist`)
-  return topic
+  if (topic !== undefined) return topic
+  const hint = watcher.visibility.hasHiddenTopics ? ', or you are not authorized to see it' : ''
+  throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `topic "${name}" does not exist${hint}`)
 }
 
 function partitionRows(state: TopicState, snapshot: ClusterSnapshot, { tiers }: Watcher): PartitionRow[] {
