@@ -15,6 +15,7 @@ const require = createRequire(join(npmModules, 'index.js'))
 export interface Locator {
   getByRole: Page['getByRole']
   getByText: Page['getByText']
+  getByLabel: Page['getByLabel']
   click(): Promise<void>
   hover(): Promise<void>
   allInnerTexts(): Promise<string[]>

@@ -201,6 +201,47 @@ test('a resent record is encoded for its destination', async () => {
   expect(String(await firstValue('plain-copy'))).toBe('{"n":1}')
 })
 
+test('an edited copy keeps its line endings', async () => {
+  for (const [index, original] of ['a\rb,c\r', 'a\r\nb,c', 'a\r\nb,c\n'].entries()) {
+    const [from, to] = [`lines-${index}`, `lines-${index}-copy`]
+    await create(from, to)
+    await producer.send(from, { value: original })
+    await page.goto(`/topics/${from}/write?from=0:0`)
+    await page.locator('[name=topic]').fill(to)
+    const edited = original.replace(',', '.')
+    // No text field can show mixed line endings.
+    if (index === 2) await page.getByLabel('Value in base64').fill(btoa(edited))
+    else await replaceText(page, 'Value', edited.replaceAll(/\r\n?/g, '\n'))
+    await button('Write').click()
+    await page.getByText('Written to').waitFor()
+    expect(String(await firstValue(to))).toBe(edited)
+  }
+})
+
+test('a purge names the groups with unread records, which then are out of range', async () => {
+  await admin.topics.create({
+    name: 'unread',
+    partitions: 1,
+    configs: { 'retention.ms': '-1', 'retention.bytes': '1000000000' },
+  })
+  await write('unread', 100)
+  await admin.groups.commit('sleeper', { topic: 'unread', partition: 0, offset: 10 })
+  await page.goto('/groups/sleeper')
+  await page.getByText('Oldest unread expires').waitFor()
+  expect(await page.getByText(/^never$/).count()).toBe(0)
+  await page.goto('/topics/unread')
+  await button('Purge').click()
+  await dialog.getByText('These have unread records: sleeper').waitFor()
+  await page.getByLabel('to confirm').fill('unread')
+  await confirm('Purge')
+  await page.goto('/groups/sleeper')
+  await page.getByText('has missed up to 90 deleted records').waitFor()
+  await check('out-of-range')
+  await page.goto('/')
+  await page.getByText('has missed up to 90 deleted records').waitFor()
+  await check('out-of-range-overview')
+})
+
 test('the second click of a double click does nothing, also after the first has finished', async () => {
   const secondClick = (selector: string) =>
     page.evaluate(
@@ -323,7 +364,7 @@ test('a group is not deleted if it has begun to read another topic since the pre
   await button('Delete').click()
   await page.getByLabel('to confirm').fill('leaver')
   await commit('second')
-  await page.getByRole('link', { name: 'second', includeHidden: true }).first().waitFor({ state: 'attached' })
+  await page.locator('main a[href$="/topics/second"]').first().waitFor({ state: 'attached' })
   await button('Delete', dialog).click()
   await dialog.getByText('its offsets in 2 topics').waitFor()
   expect(await admin.groups.committed('leaver')).toHaveLength(2)
@@ -339,7 +380,7 @@ test('a page drops the records and the topic that a colleague has deleted', asyn
   await page.getByText('older').waitFor()
   await admin.topics.deleteRecords([{ topic: 'fleeting', partition: 0, offset: 1 }])
   await page.getByText('older').waitFor({ state: 'detached' })
-  expect(await page.getByText('newer', { exact: true }).count()).toBe(1)
+  expect(await page.getByText(/^newer$/).count()).toBe(1)
   await admin.topics.delete('fleeting')
   await page.getByText('does not exist').first().waitFor()
   expect(await button('Purge').count()).toBe(0)

@@ -1,4 +1,5 @@
 /** Separates the lag that is known from the lag that is not, for the console and the CLI. */
+import { topicPolicy } from '@ottla/base/system-topics'
 import { type Admin, type AdminCallOptions, KafkaError, type PartitionLag } from '@ottla/client'
 
 type Groups = Admin['groups']
@@ -8,7 +9,7 @@ export interface MeasuredLag extends Omit<PartitionLag, 'start' | 'end' | 'lag'>
   /** null if the leader has not reported the offsets. */
   readonly start: number | null
   readonly end: number | null
-  /** null without `end`, and if the partition has records but no committed offset. */
+  /** null without `end`, if the committed offset is beyond it, and if the partition has records but no commit. */
   readonly lag: number | null
   /** Why `end` is null. */
   readonly error: string | null
@@ -40,9 +41,27 @@ export async function measureLag(
       const error = result?.message ?? 'its leader is unavailable'
       return { topic, partition, committed: committed?.offset ?? null, ...unknown, member, error }
     }
+    if ((result.committed ?? 0) > result.end) return { ...result, lag: null, lagMs: null, error: null }
     // A partition without records has no lag, wherever the group starts.
     return { ...result, lag: result.committed === null && result.lag > 0 ? null : result.lag, error: null }
   })
+}
+
+/** Completes a sentence about a group with a committed offset outside the log. null if it has none. */
+export function describeOutOfRange(partitions: readonly MeasuredLag[]): string | null {
+  const found = partitions.flatMap(({ topic, partition, committed, start, end, member }) => {
+    if (committed === null || start === null || end === null) return []
+    if (committed > end) return `has committed offset ${committed} in ${topic}-${partition}, which ends at ${end}`
+    const missed = start - committed
+    // A running consumer may not have committed past a transaction's marker. Streams deletes what it has just
+    // committed, which can happen between the two measurements.
+    if (missed <= (member === null ? 0 : 1) || topicPolicy(topic).owner === 'Streams') return []
+    return `has missed up to ${missed} deleted ${missed === 1 ? 'record' : 'records'} of ${topic}-${partition}`
+  })
+  if (found.length === 0) return null
+  return found.length === 1
+    ? `${found[0]!}.`
+    : `${found[0]!}, and is out of range in ${found.length} partitions in all.`
 }
 
 export function summarizeLag(partitions: readonly Pick<MeasuredLag, 'lag' | 'lagMs'>[]): LagSummary {

@@ -38,7 +38,7 @@ export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './cap
 export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
 export { findDeclaredSubjects } from './declared-subjects.ts'
 /** @internal It calls an internal method of the client, which the published types omit. */
-export { type LagSummary, type MeasuredLag, measureLag, summarizeLag } from './group-lag.ts'
+export { describeOutOfRange, type LagSummary, type MeasuredLag, measureLag, summarizeLag } from './group-lag.ts'
 export {
   checkHealth,
   controllersAmong,

@@ -72,6 +72,7 @@ export interface Problem {
     | 'replicas'
     | 'behind'
     | 'stopped'
+    | 'out-of-range'
     | 'failed-records'
     | 'data-loss'
     | 'damage'
@@ -161,7 +162,15 @@ export interface TopicList {
  * committed. `unknown`: what is known of the lag shows no problem, but the rest might.
  */
 export type GroupStatus =
-  'keeps up' | 'not late yet' | 'behind' | 'stopped' | 'no members' | 'rebalancing' | 'no commits' | 'unknown'
+  | 'keeps up'
+  | 'not late yet'
+  | 'behind'
+  | 'stopped'
+  | 'out of range'
+  | 'no members'
+  | 'rebalancing'
+  | 'no commits'
+  | 'unknown'
 
 export interface GroupRow {
   readonly id: string
@@ -294,8 +303,12 @@ export interface GroupPage {
   readonly hasTopology: boolean
   /** The estimated time until the lag is zero. null if the lag is not shrinking. */
   readonly caughtUpInMs: number | null
-  /** When retention removes the oldest unread record, in ms from now. null if never. */
+  /** When retention removes the oldest unread record, in ms from now. null if never, or unknown. */
   readonly expiresInMs: number | null
+  /** True if retention is known to remove none of the unread records. */
+  readonly neverExpires: boolean
+  /** Set if a committed offset is outside its log: `has missed up to 90 deleted records of orders-0.` */
+  readonly outOfRange: string | null
   /** The last ten minutes in 120 buckets. */
   readonly behind: TimeSeries
   readonly written: TimeSeries
@@ -386,7 +399,7 @@ export interface GroupPartition {
   readonly committed: Int64 | null
   /** null if the leader does not respond. */
   readonly end: Int64 | null
-  /** null without `end`, and if the partition has records but no committed offset. */
+  /** null without `end`, if the committed offset is beyond it, and if the partition has records but no commit. */
   readonly unread: Int64 | null
   readonly lagMs: number | null
   /** Records that share group members have acquired but not acknowledged. null if unknown. */

@@ -70,6 +70,7 @@ export type AlertKind =
   | 'replicas'
   | 'behind'
   | 'stopped'
+  | 'out-of-range'
   | 'failed-records'
   | 'data-loss'
   | 'damage'

@@ -140,6 +140,17 @@ describe('ottla group lag --max-time-lag', () => {
     expect(lag).toMatchObject({ committed: null, lag: 1, lagMs: null })
   })
 
+  it('fails if unread records have been deleted, or the offset is beyond the end', async () => {
+    const { server, check } = await startLaggingGroup(Date.now())
+    await using kafka = new Kafka({ brokers: server.brokers })
+    const partition = { topic: 'orders', partition: 0 }
+    await kafka.admin().topics.deleteRecords([{ ...partition, offset: 1 }])
+    expect(await check()).toMatchObject({ code: 10, err: expect.stringContaining('missed up to 1 deleted') as string })
+    await kafka.admin().groups.commit('billing', { ...partition, offset: 5000 })
+    expect(await check()).toMatchObject({ code: 10, err: expect.stringContaining('which ends at 1') as string })
+    expect((await run('group', 'describe', 'billing', '-b', server.bootstrapServers)).err).toContain('which ends at 1')
+  })
+
   it('fails if a partition cannot be checked', async () => {
     const { server, check } = await startLaggingGroup(Date.now())
     expect(await check()).toMatchObject({ code: 0, err: '' })

@@ -62,7 +62,7 @@ function addDescribeCommand(command: Command): void {
     .addHelpText('after', '\nExample:\n  ottla group describe billing')
     .action(async (groupId: string, options: ClusterOptions & OutputOptions) => {
       await withKafka(options, async (kafka) => {
-        const { description, partitions } = await describeWithLag(kafka, groupId)
+        const { description, partitions, outOfRange } = await describeWithLag(kafka, groupId)
         const { state, type, assignor, members } = description
         if (options.output === 'table') {
           const by = assignor === '' ? '' : `, assigned by ${assignor}`
@@ -74,6 +74,7 @@ function addDescribeCommand(command: Command): void {
         if (type === 'share' && options.output === 'table' && members.length > 0) {
           print(`\n${formatTable(members, MEMBER_COLUMNS)}`)
         }
+        if (outOfRange !== null) printNote(outOfRange)
         throwIfIncomplete(partitions.flatMap(({ error }) => error ?? []))
       })
     })
@@ -82,14 +83,18 @@ function addDescribeCommand(command: Command): void {
 interface DescribedGroup {
   readonly description: GroupDescription
   readonly partitions: readonly MeasuredLag[]
+  /** A message if a committed offset is outside its log. */
+  readonly outOfRange: string | null
 }
 
 async function describeWithLag(kafka: Kafka, groupId: string): Promise<DescribedGroup> {
-  const { measureLag } = await import('@ottla/platform')
+  const { describeOutOfRange, measureLag } = await import('@ottla/platform')
   const { groups } = kafka.admin()
   return await withGroupSuggestions(kafka, groupId, async () => {
     const description = (await groups.describe(groupId))[0]!
-    return { description, partitions: await measureLag(groups, await groups.partitionsOf(description, {}), {}) }
+    const partitions = await measureLag(groups, await groups.partitionsOf(description, {}), {})
+    const problem = describeOutOfRange(partitions)
+    return { description, partitions, outOfRange: problem && `Group ${groupId} ${problem}` }
   })
 }
 
@@ -157,7 +162,7 @@ export function addLagCommand(command: Command): void {
     .action(async (groupIds: string[], options: LagOptions) => {
       const maxLagMs = options.maxTimeLag === undefined ? null : parseDurationMs(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
-        const { rows, failures, unknowns } = await lagOfGroups(kafka, groupIds)
+        const { rows, failures, unknowns, problems } = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
           GROUP: (row) => row.group,
           STATE: (row) => row.state,
@@ -167,6 +172,7 @@ export function addLagCommand(command: Command): void {
         })
         const partial = rows.filter(({ isPartial }) => isPartial).map((row) => row.group)
         if (partial.length > 0) printNote(`The lag is unknown in some partitions of ${partial.join(', ')}.`)
+        for (const problem of problems) printNote(problem)
         if (maxLagMs === null) return throwIfIncomplete(failures)
         for (const failure of failures) printNote(failure)
         const names = rows.filter(({ lagMs }) => lagMs !== null && lagMs > maxLagMs).map((row) => row.group)
@@ -174,6 +180,7 @@ export function addLagCommand(command: Command): void {
           const message = `time lag exceeds ${options.maxTimeLag}: ${names.join(', ')}`
           throw new CliError(message, { exitCode: UNHEALTHY_EXIT_CODE })
         }
+        if (problems.length > 0) throw new CliError('offsets are out of range', { exitCode: UNHEALTHY_EXIT_CODE })
         if (failures.length > 0) throw new CliError('cannot check the time lag, because some partitions failed')
         if (unknowns.length > 0) throw new CliError(unknowns[0]!)
       })
@@ -186,6 +193,8 @@ interface LagReport {
   readonly failures: readonly string[]
   /** A message for each other partition whose time lag is unknown. */
   readonly unknowns: readonly string[]
+  /** A message for each group with an offset outside its log. */
+  readonly problems: readonly string[]
 }
 
 async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<LagReport> {
@@ -195,9 +204,11 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
     requested.length > 0 ? requested : (await groups.list()).filter(isConsumerGroup).map(({ groupId }) => groupId)
   const failures: string[] = []
   const unknowns: string[] = []
+  const problems: string[] = []
   const rows = await Promise.all(
     listed.map(async (groupId) => {
-      const { description, partitions } = await describeWithLag(kafka, groupId)
+      const { description, partitions, outOfRange } = await describeWithLag(kafka, groupId)
+      if (outOfRange !== null) problems.push(outOfRange)
       for (const { topic, partition, lag, lagMs, error } of partitions) {
         const name = `${topic}-${partition}`
         const reason =
@@ -211,7 +222,7 @@ async function lagOfGroups(kafka: Kafka, requested: readonly string[]): Promise<
       return { group: groupId, state: description.state, topics, ...summarizeLag(partitions) }
     }),
   )
-  return { rows, failures, unknowns }
+  return { rows, failures, unknowns, problems }
 }
 
 /** Groups that only store offsets have no protocol type. Workers of Kafka Connect commit no offsets. */

@@ -6,6 +6,7 @@ const GROUP_BADGES: Readonly<Record<GroupStatus, readonly [string, string]>> = {
   'not late yet': ['idle', 'Lag growing'],
   behind: ['warn', 'Falling behind'],
   stopped: ['warn', 'Stopped'],
+  'out of range': ['warn', 'Out of range'],
   'no members': ['idle', 'No members'],
   rebalancing: ['ok', 'Rebalancing'],
   'no commits': ['idle', 'No commits yet'],

@@ -112,6 +112,14 @@ function Readiness({ data: { problems, silent, groups: all, hasUnknownLag } }: {
       </a>
     )
   }
+  const outOfRange = problems.filter(({ kind }) => kind === 'out-of-range').length
+  if (outOfRange > 0) {
+    return (
+      <a class="warn-text" href="/groups">
+        {outOfRange === 1 ? 'One consumer group has' : `${outOfRange} consumer groups have`} offsets out of range.
+      </a>
+    )
+  }
   const stopped = problems.filter(({ kind }) => kind === 'stopped').length
   if (groups === 0 && stopped > 0) {
     return (
@@ -160,7 +168,7 @@ function ProblemList({ data: { problems, time } }: { readonly data: OverviewData
               <span class="dim wide">
                 {since !== null && (
                   <>
-                    for <Duration ms={time - since} />
+                    for <Duration ms={Math.max(0, time - since)} />
                   </>
                 )}
               </span>

@@ -15,6 +15,7 @@ export const PROBLEM_KINDS: Readonly<
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],
+  'out-of-range': ['Out of range', 'Open group', '/groups/'],
   'failed-records': ['Failed records', 'Review records', '/topics/', '/failures'],
   'data-loss': ['Data loss', 'Open topic', '/topics/', '/partitions'],
   damage: ['Damaged replica', 'Open topic', '/topics/', '/partitions'],

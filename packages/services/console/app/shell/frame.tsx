@@ -152,7 +152,7 @@ function NavBadge({ path }: { readonly path: string }): VNode | null {
     return <span class="warn-text">{formatCount(data.activeAlerts)}</span>
   }
   if (path !== '/groups') return null
-  const behind = data.problems.filter(({ kind }) => kind === 'behind' || kind === 'stopped').length
+  const behind = data.problems.filter(({ kind }) => ['behind', 'stopped', 'out-of-range'].includes(kind)).length
   return behind > 0 ? (
     <span class="warn-text">{behind} behind</span>
   ) : (

@@ -1,7 +1,7 @@
 import { minOf } from '@ottla/base/arrays'
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
-import { planOffsetChange, replayedTopics, reportTopic } from '@ottla/platform'
+import { describeOutOfRange, planOffsetChange, replayedTopics, reportTopic } from '@ottla/platform'
 import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
@@ -280,10 +280,18 @@ function groupPage(
     hasTopology: snapshot.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || catchUpRate <= 0 ? null : (unread / catchUpRate) * 1000,
     expiresInMs: unreadRecordExpiry(group, snapshot),
+    neverExpires: lag?.every(({ topic, lag: records }) => records === 0 || keepsRecords(topic, snapshot)) === true,
+    outOfRange: describeOutOfRange(lag ?? []),
     behind: history.levels(`behind ${id}`, time, CHART_BUCKETS),
     written: history.rates(`written for ${id}`, time, undefined, CHART_BUCKETS),
     read: history.rates(`read ${id}`, time, undefined, CHART_BUCKETS),
   }
+}
+
+/** False if the user may not read the topic's settings. */
+function keepsRecords(topic: string, { storage }: ClusterSnapshot): boolean {
+  const { cleanup, retentionMs, retentionBytes } = storage.configs.get(topic) ?? {}
+  return cleanup === 'compact' || (retentionMs === '-1' && retentionBytes === '-1')
 }
 
 /** When retention removes the first record that the group has not read. */

@@ -104,7 +104,7 @@ const NEGLIGIBLE_LAG_MS = 5000
 export function groupRows(snapshot: ClusterSnapshot, watcher: Watcher): GroupRow[] {
   const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < NEGLIGIBLE_LAG_MS ? 0 : lagMs)
   const rank = ({ status, members }: GroupRow): number =>
-    status === 'behind' || status === 'stopped' ? 2 : Number(members > 0)
+    ['behind', 'stopped', 'out of range'].includes(status) ? 2 : Number(members > 0)
   return Array.from(snapshot.groups.values(), (group) => groupRow(group, snapshot, watcher)).sort(
     (a, b) => rank(b) - rank(a) || distance(b) - distance(a) || a.id.localeCompare(b.id),
   )

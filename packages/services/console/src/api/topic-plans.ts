@@ -38,7 +38,11 @@ export function describeRecords(count: number | null): string {
 async function readerWarnings({ watcher, path }: Call): Promise<string[]> {
   const { groups } = await watcher.latest()
   const readers = [...groups.values()].filter(({ topics }) => topics.includes(path['topic']!))
-  return readers.length === 0 ? [] : [`The topic is read by ${countOf(readers.length, 'group')}.`]
+  if (readers.length === 0) return []
+  const behind = readers.filter(({ lag }) => lag?.some(({ topic, lag: records }) => topic === path['topic'] && records))
+  const names =
+    behind.length === 0 ? '' : ` These have unread records: ${behind.map(({ groupId }) => groupId).join(', ')}`
+  return [`The topic is read by ${countOf(readers.length, 'group')}.${names}`]
 }
 
 export async function planTopicDeletion(call: Call): Promise<Preview> {

@@ -80,7 +80,7 @@ it('shows failed connectors, and no passwords', async () => {
   worker.close()
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).unchecked)
-    .toContainEqual(expect.stringMatching(/^The state of connectors is unknown: no Kafka Connect worker/))
+    .toContainEqual(expect.stringMatching(/^the connectors \(no Kafka Connect worker/))
   const none = await serveConsole(broker.bootstrapServers)
   expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }

@@ -8,7 +8,7 @@ const POLL_INTERVAL_MS = 5000
 
 export interface ConnectorHealth {
   readonly problems: readonly Problem[]
-  /** Why some connectors could not be checked. */
+  /** What could not be checked, and why. */
   readonly unchecked: readonly string[]
 }
 
@@ -50,9 +50,9 @@ export class FailedConnectors {
         const text = reason === null ? 'has failed.' : `has failed: ${reason}`
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
-      this.#health = { problems, unchecked: errors.map((error) => `${error}.`) }
+      this.#health = { problems, unchecked: errors.map((error) => `some connectors (${error})`) }
     } catch (error) {
-      this.#health = { problems: [], unchecked: [`The state of connectors is unknown: ${(error as Error).message}.`] }
+      this.#health = { problems: [], unchecked: [`the connectors (${(error as Error).message})`] }
     }
     this.#nextPollMs = this.#clock.monotonic() + POLL_INTERVAL_MS
   }

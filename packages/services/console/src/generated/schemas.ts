@@ -257,6 +257,9 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "stopped"
           },
           {
+            "const": "out-of-range"
+          },
+          {
             "const": "failed-records"
           },
           {
@@ -607,6 +610,9 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "stopped"
+      },
+      {
+        "const": "out of range"
       },
       {
         "const": "no members"
@@ -1144,7 +1150,22 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "When retention removes the oldest unread record, in ms from now. null if never."
+        "description": "When retention removes the oldest unread record, in ms from now. null if never, or unknown."
+      },
+      "neverExpires": {
+        "type": "boolean",
+        "description": "True if retention is known to remove none of the unread records."
+      },
+      "outOfRange": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Set if a committed offset is outside its log: `has missed up to 90 deleted records of orders-0.`"
       },
       "behind": {
         "$ref": "#/components/schemas/TimeSeries",
@@ -1170,6 +1191,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "hasTopology",
       "caughtUpInMs",
       "expiresInMs",
+      "neverExpires",
+      "outOfRange",
       "behind",
       "written",
       "read"
@@ -1484,7 +1507,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null without `end`, and if the partition has records but no committed offset."
+        "description": "null without `end`, if the committed offset is beyond it, and if the partition has records but no commit."
       },
       "lagMs": {
         "anyOf": [
@@ -4499,6 +4522,9 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "stopped"
+      },
+      {
+        "const": "out-of-range"
       },
       {
         "const": "failed-records"

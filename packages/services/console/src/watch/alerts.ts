@@ -40,6 +40,7 @@ const SUBJECT_PREFIXES: Readonly<Record<AlertKind, string>> = {
   'hot-partition': 'Topic ',
   behind: 'Group ',
   stopped: 'Group ',
+  'out-of-range': 'Group ',
   'mirror-failed': 'Mirror ',
   'mirror-waiting': 'Mirror ',
   'mirror-lag': 'Mirror ',

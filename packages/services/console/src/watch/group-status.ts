@@ -1,6 +1,6 @@
 /** Classifies the health of a group. */
 
-import { summarizeLag } from '@ottla/platform'
+import { describeOutOfRange, summarizeLag } from '@ottla/platform'
 import type { GroupStatus } from '../api-types.ts'
 import type { History } from './history.ts'
 import type { GroupState } from './snapshot.ts'
@@ -52,6 +52,7 @@ const UNMANAGED_LAG_THRESHOLD_MS = 600_000
 /** The age of the lag decides, so the first snapshot is enough. Its growth decides only where the age is unknown. */
 export function statusOf(group: GroupState, { hadMembers, isCommitting, isLagGrowing }: GroupActivity): GroupStatus {
   if (group.lag === null) return 'unknown'
+  if (describeOutOfRange(group.lag) !== null) return 'out of range'
   const isLate = (thresholdMs: number): boolean => {
     const lagMs = timeLagOf(group)
     return lagMs === null ? isLagGrowing && totalLag(group) !== null : lagMs >= thresholdMs

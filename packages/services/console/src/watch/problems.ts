@@ -1,6 +1,6 @@
 /** Runs the checks for cluster problems that need an operator's attention. */
 import { GROUP_TOPIC } from '@ottla/base/system-topics'
-import { directoryProblems, type OutOfSyncReplicas, reportedLosses } from '@ottla/platform'
+import { describeOutOfRange, directoryProblems, type OutOfSyncReplicas, reportedLosses } from '@ottla/platform'
 import { describeLostOffsets } from '@ottla/protocol'
 import type { AlertKind } from '../operation-types.ts'
 import { type CheckResult, OK, problem, unknown, unknownFor } from './checks.ts'
@@ -46,6 +46,8 @@ export const PROBLEM_CONDITIONS: Readonly<Record<AlertKind, string>> = {
   disk: `A disk is ${FULL_DISK_RATIO * 100} % full`,
   behind: `The oldest unread record of a group is ${MIN_LAG_THRESHOLD_MS / 1000} s old. Streams and Connect have higher thresholds`,
   stopped: `A group has lost its last member and has unread records, or has no members and its oldest unread record is ${MIN_LAG_THRESHOLD_MS / 1000} s old`,
+  'out-of-range':
+    "A group's committed offset is beyond the end of its partition, or its unread records have been deleted",
   'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
   'data-loss': 'A partition has lost records, and no operator has accepted the loss',
   damage: 'A broker has found damage in a replica',
@@ -187,7 +189,9 @@ function checkGroups(snapshot: ClusterSnapshot, watcher: Watcher): CheckResult[]
   const undated = idsOf((group) => mayBeStalled(group, activityOf(group, null, watcher).isCommitting))
   const uncommitted = unknownFor(
     kinds,
-    idsOf((group) => group.lag !== null && !lacksResponse(group) && hasPartialLag(group)),
+    idsOf(
+      (group) => !lacksResponse(group) && group.lag?.some(({ lag, committed }) => (lag ?? committed) === null) === true,
+    ),
     'the lag of % (a partition has no committed offset)',
   )
   // No broker lists a group whose offsets partition is offline. If ACLs hide that topic, any offline one is a hint.
@@ -195,15 +199,31 @@ function checkGroups(snapshot: ClusterSnapshot, watcher: Watcher): CheckResult[]
   const mayLackGroups = !hasAllGroups || (offsetsTopic ? [offsetsTopic] : [...topics.values()]).some(lacksOffsets)
   return [
     ...all.map((group) => checkKnownLag(group, snapshot, watcher)),
-    unknownFor(kinds, idsOf(lacksResponse), 'the lag of % (no response from a coordinator or leader)'),
+    unknownFor(
+      [...kinds, 'out-of-range'],
+      idsOf(lacksResponse),
+      'the lag of % (no response from a coordinator or leader)',
+    ),
     unknownFor(kinds, undated, 'the age of the unread records of % (needs READ on the topics, and valid timestamps)'),
     // Such a partition has raised no alert, and some consumers never commit it, so it must not keep one active.
     uncommitted.status === 'unknown' ? { ...uncommitted, conceals: () => false } : OK,
-    mayLackGroups ? unknown(kinds, 'the groups of unavailable coordinators', (id) => !groups.has(id)) : OK,
+    mayLackGroups
+      ? unknown([...kinds, 'out-of-range'], 'the groups of unavailable coordinators', (id) => !groups.has(id))
+      : OK,
   ]
 }
 
 function checkKnownLag(group: GroupState, { time }: ClusterSnapshot, watcher: Watcher): CheckResult {
+  const text = describeOutOfRange(group.lag ?? [])
+  if (text !== null) {
+    return problem({
+      kind: 'out-of-range',
+      isBad: false,
+      subject: group.groupId,
+      text,
+      supersedes: ['behind', 'stopped'],
+    })
+  }
   const lagMs = timeLagOf(group)
   // The trend is expensive, and matters only if the age of the lag is unknown.
   const trend = lagMs === null ? groupTrend(group, time, watcher.history).direction : null

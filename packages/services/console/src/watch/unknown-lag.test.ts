@@ -1,6 +1,7 @@
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
 import { buildOverview } from '../api/overview.ts'
+import { NO_CONNECTORS } from '../connect/failed.ts'
 import { AlertLog } from './alert-log.ts'
 import { Watcher } from './watcher.ts'
 
@@ -52,7 +53,7 @@ async function watchOrders() {
   const lookAfter = async (ms: number) => {
     await clock.drive(watcher.latest())
     await clock.runFor(ms)
-    return buildOverview(await clock.drive(watcher.latest()), watcher, [], CONTEXT)
+    return buildOverview(await clock.drive(watcher.latest()), watcher, NO_CONNECTORS, CONTEXT)
   }
   const activeAlerts = (afterMs: number) =>
     alerts.list(afterMs, clock.now()).alerts.filter(({ until }) => until === null)
@@ -67,6 +68,34 @@ it('does not know the lag of a partition without a leader', async () => {
   const { readers, unchecked } = await lookAfter(20_000)
   expect(readers).toMatchObject([{ status: 'unknown', unread: null, lagMs: null }])
   expect(unchecked).toContainEqual(expect.stringMatching(/lag of billing.*leader/))
+})
+
+it('reports a group whose unread records are deleted, until its offsets are reset', async () => {
+  const { cluster, clock, write, commit, lookAfter, activeAlerts } = await watchOrders()
+  await write(0)
+  await commit(0, 1)
+  expect((await lookAfter(5000)).readers).toMatchObject([{ status: 'stopped', unread: '2' }])
+  await clock.drive(
+    cluster
+      .client()
+      .admin()
+      .topics.deleteRecords([{ topic: 'orders', partition: 0, offset: 2 }]),
+  )
+  const { readers, problems } = await lookAfter(5000)
+  expect(readers).toMatchObject([{ status: 'out of range' }])
+  expect(problems).toMatchObject([{ kind: 'out-of-range', text: 'has missed up to 2 deleted records of orders-0.' }])
+  expect(activeAlerts(0)).toContainEqual(expect.objectContaining({ kind: 'out-of-range' }))
+  await commit(2, 1)
+  expect((await lookAfter(5000)).problems).toEqual([])
+})
+
+it('reports a committed offset beyond the end of its partition', async () => {
+  const { commit, lookAfter } = await watchOrders()
+  await commit(5000, 1)
+  const { readers, problems, unchecked } = await lookAfter(5000)
+  expect(readers).toMatchObject([{ status: 'out of range', unread: null }])
+  expect(problems).toMatchObject([{ text: 'has committed offset 5000 in orders-0, which ends at 1.' }])
+  expect(unchecked).toEqual([])
 })
 
 it('does not know the lag of a partition without a commit', async () => {

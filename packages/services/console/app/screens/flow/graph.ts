@@ -53,7 +53,7 @@ export function buildGraph({ producers, topics, groups, failedConnectors }: Flow
     ...groups.map(({ id, status, lagMs, kind, connector }) => {
       const state = failed.has(connector) ? 'failed' : status
       const note = GROUP_KIND_LABELS[kind] + (state === 'behind' ? `${formatDuration(lagMs)} behind` : state)
-      return node('group', id, note, ['failed', 'behind', 'stopped'].includes(state))
+      return node('group', id, note, ['failed', 'behind', 'stopped', 'out of range'].includes(state))
     }),
   ]
   const written = (from: string, names: readonly string[]): Edge[] =>

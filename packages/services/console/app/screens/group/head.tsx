@@ -5,7 +5,7 @@ import type { GroupPage } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { Action } from '../../components/action.tsx'
 import { Loading } from '../../components/loading.tsx'
-import { FailureNotice } from '../../components/notice.tsx'
+import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { GroupState } from '../../components/status.tsx'
 import { Tabs } from '../../components/tabs.tsx'
 import { Title } from '../../components/title.tsx'
@@ -57,6 +57,11 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
               All groups
             </a>
           </FailureNotice>
+        </section>
+      )}
+      {data?.outOfRange != null && (
+        <section>
+          <WarningNotice text={`The group ${data.outOfRange} Reset its offsets to choose where it continues.`} />
         </section>
       )}
       {children !== undefined && (data === null ? <Loading error={error} /> : children(data))}

@@ -12,7 +12,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group } = data
   const [number, ...unit] = formatDuration(group.lagMs).split(' ')
   const isLate = group.lagMs !== null && group.lagMs >= group.lateMs && group.members > 0
-  const noExpiry = group.isPartial || (group.lagMs === null && group.unread !== '0') ? UNKNOWN : 'never'
+  const noExpiry = data.neverExpires ? 'never' : UNKNOWN
   return (
     <div class="answer">
       <dl>
@@ -30,7 +30,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
         </div>
         <div>
           <dt>Catches up</dt>
-          <dd>{describeCatchUp(group, data.caughtUpInMs)}</dd>
+          <dd>{data.outOfRange === null ? describeCatchUp(group, data.caughtUpInMs) : UNKNOWN}</dd>
         </div>
         <div>
           <dt>Oldest unread expires</dt>

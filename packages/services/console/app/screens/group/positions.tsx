@@ -83,7 +83,7 @@ function summarizeLag(parts: readonly GroupPartition[], members: readonly Member
   const unread = parts.reduce((sum, part) => sum + Number(part.unread), 0)
   const unknown = parts.filter((part) => part.unread === null).length
   if (unknown > 0) {
-    const cause = parts.some(({ end }) => end === null) ? 'a leader does not respond' : 'no committed offset'
+    const cause = parts.some(({ end }) => end === null) ? 'a leader does not respond' : 'no valid committed offset'
     return `The lag of ${unknown} of ${plural(parts.length, 'partition')} is unknown: ${cause}.`
   }
   if (late.length === 0) return `${plural(parts.length, 'partition')}, a lag of ${plural(unread, 'record')}`

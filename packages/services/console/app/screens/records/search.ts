@@ -135,13 +135,14 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     showPending: () => {
       search.value = { ...search.value, ...withNewest(search.value, [], false) }
     },
-    dropDeleted: (partitions) => {
-      const starts = new Map(partitions.map(({ partition, start }) => [partition, Number(start)]))
-      const exists = ({ partition, offset }: RecordRow): boolean => Number(offset) >= (starts.get(partition) ?? 0)
-      const { records, pending } = search.value
-      search.value = { ...search.value, records: records.filter(exists), pending: pending.filter(exists) }
-    },
+    dropDeleted: (partitions) => void (search.value = withoutDeleted(search.value, partitions)),
   }
+}
+
+function withoutDeleted(search: SearchState, partitions: readonly PartitionRow[]): SearchState {
+  const starts = new Map(partitions.map(({ partition, start }) => [partition, Number(start)]))
+  const exists = ({ partition, offset }: RecordRow): boolean => Number(offset) >= (starts.get(partition) ?? 0)
+  return { ...search, records: search.records.filter(exists), pending: search.pending.filter(exists) }
 }
 
 function applyOutcomes(search: SearchState, decided: readonly RecordOutcome[]): SearchState {

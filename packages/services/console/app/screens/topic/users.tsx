@@ -42,7 +42,7 @@ export function Writers({ topic, path }: { readonly topic: string; readonly path
 export function Readers({ page, path }: { readonly page: TopicPage; readonly path: string }): VNode {
   // Rank coarsely, so that the order is stable across refreshes.
   const rank = ({ status, members }: GroupRow): number =>
-    status === 'behind' || status === 'stopped' ? 0 : members > 0 ? 1 : 2
+    ['behind', 'stopped', 'out of range'].includes(status) ? 0 : members > 0 ? 1 : 2
   const rows = page.readers
     .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
     .map(({ id, status, lagMs, lateMs }) => (
