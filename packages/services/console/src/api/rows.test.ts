@@ -14,7 +14,8 @@ it.each([
     history.begin(snapshot * 2000)
     history.set('unread g', 5 + snapshot * step)
   }
-  const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag: [{ lag: 5, lagMs }] }
+  const lag = [{ start: 0, committed: 0, end: 5, lag: 5, lagMs }]
+  const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag }
   const watcher = { history, active: new Set() } as Watcher
   const row = groupRow(group as unknown as GroupState, { time: 40_000 } as ClusterSnapshot, watcher)
   expect(row).toMatchObject({ trend, status })

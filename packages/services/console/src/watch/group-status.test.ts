@@ -23,8 +23,8 @@ it.each<[object, number | null, Partial<GroupActivity>, string]>([
   [EMPTY, 1_800_000, { isCommitting: true }, 'behind'],
 ])('a group with %j, a lag of %s ms and the activity %j: %s', (kind, lagMs, activity, status) => {
   const lag = [
-    { lag: 1, lagMs },
-    { lag: 0, lagMs: 0 },
+    { start: 0, committed: 0, end: 1, lag: 1, lagMs },
+    { start: 0, committed: 1, end: 1, lag: 0, lagMs: 0 },
   ]
   const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag, ...kind }
   const none = { hadMembers: false, isCommitting: false, isLagGrowing: false }
