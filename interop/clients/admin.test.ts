@@ -68,7 +68,9 @@ for (const [name, check] of Object.entries(commandChecks(server.plain, ottla.pla
 describe('Apache Kafka', () => {
   for (const [name, check] of Object.entries(staged)) test(name, () => check(onKafka))
   test("Ottla's extensions report that they are unavailable", async () => {
-    const { cluster } = onKafka.admin
+    const { cluster, offsets, topics } = onKafka.admin
+    await topics.create({ name: 'unpurged', partitions: 1 })
+    expect(await offsets.listPurgeOffsets([{ topic: 'unpurged', partition: 0 }])).toEqual([null])
     expect(await cluster.securityContext()).toBeNull()
     expect(await cluster.controlResources()).toEqual({ topics: new Set(), groups: new Set() })
     expect(await cluster.balancerStatusAt(1, {})).toBeNull()

@@ -55,6 +55,7 @@ export const groupChecks: StagedChecks = {
     await fill(kafka, 'read', 10)
     await groups.commit('billing', { topic: 'read', partition: 0, offset: 4, metadata: 'hello' })
     expectPartial(await groups.committed('billing'), [{ topic: 'read', partition: 0, offset: 4, metadata: 'hello' }])
+    expectPartial(await groups.positions('billing'), [{ topic: 'read', partition: 0, offset: 4 }])
     const listed = (await groups.list()).filter(({ groupId }) => groupId === 'billing')
     expectPartial(listed, [{ state: 'Empty', coordinator: 1 }])
     expectPartial(await groups.describe('billing'), [{ state: 'Empty', type: 'classic' }])

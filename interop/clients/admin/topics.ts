@@ -3,6 +3,15 @@ import type { DescribedConfigs } from '@ottla/client'
 import { expectPartial, expectSoon, fill, refused, type StagedChecks } from './stage.ts'
 
 export const topicChecks: StagedChecks = {
+  'every broker learns that a topic was created and deleted': async ({ admin: { topics } }) => {
+    const isListed = async () => (await topics.list()).some(({ name }) => name === 'awaited')
+    await topics.create({ name: 'awaited', partitions: 1 })
+    await topics.untilCreated(['awaited'], {})
+    expectPartial({ isListed: await isListed() }, { isListed: true })
+    await topics.delete('awaited')
+    await topics.untilDeleted(['awaited'])
+    expectPartial({ isListed: await isListed() }, { isListed: false })
+  },
   'topics are created, described, grown and deleted': async ({ admin }) => {
     const { topics } = admin
     const created = await topics.create([
