@@ -763,7 +763,7 @@ export interface AccessResponse {
   readonly reason: 'rule' | 'no rule' | 'no literal rule' | 'no rules for the resource' | 'super user' | 'no authorizer'
   /** The rule that decides. */
   readonly rule: AclRow | null
-  /** The addresses and networks within the requested ones that get the opposite answer. */
+  /** The addresses and networks within the requested ones that get the opposite result. */
   readonly exceptions: readonly HostVerdict[]
   /** False if the console cannot know the super users, who may do everything. */
   readonly knowsSuperUsers: boolean

@@ -48,7 +48,7 @@ it.each<[string, boolean, Acl[]]>([
   expect([created.status === 'fulfilled', response.isAllowed]).toEqual([isAllowed, isAllowed])
 })
 
-it('names the hosts that get the opposite answer', async () => {
+it('names the hosts that get the opposite result', async () => {
   const config = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',

@@ -23,7 +23,7 @@ export interface AccessRequest extends Pick<Acl, 'principal' | 'operation' | 're
   readonly host: string | null
 }
 
-/** A request can stand for many addresses. The hosts among them that get the opposite answer are its exceptions. */
+/** A request can stand for many addresses. The hosts among them that get the opposite result are its exceptions. */
 export function explainAccess(
   acls: readonly Acl[],
   settings: AuthorizerSettings | null,

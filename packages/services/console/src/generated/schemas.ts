@@ -3035,7 +3035,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/HostVerdict"
         },
-        "description": "The addresses and networks within the requested ones that get the opposite answer."
+        "description": "The addresses and networks within the requested ones that get the opposite result."
       },
       "knowsSuperUsers": {
         "type": "boolean",
