@@ -11,6 +11,7 @@ export function bytesOf(value: unknown): Uint8Array | null {
 
 /** The value for a float or a double. null if it is no number, too large, or a bigint that would lose precision. */
 export function floatOf(value: unknown, type: 'float' | 'double'): number | null {
+  if (typeof value === 'number' && type === 'double') return value
   if (value === 'NaN' || value === 'Infinity' || value === '-Infinity') return Number(value)
   if (typeof value === 'number' && !Number.isFinite(value)) return value
   const isNumber = typeof value === 'bigint' ? fitsNumber(String(value)) : typeof value === 'number'

@@ -1,4 +1,4 @@
-/** Writes values in Avro's binary format. */
+/** Writes values in Avro's binary format, with a function that is built once for each type. */
 
 import { Decimal } from '@ottla/base'
 import { ByteWriter } from '../bytes.ts'
@@ -16,7 +16,7 @@ const BITS = { int: 32, long: 64 } as const
 /** Throws TypeError with the name of the field that does not fit. */
 export function encodeAvro(type: Avro, value: unknown): Buffer {
   const out = new ByteWriter()
-  write(type, value, out, '')
+  sharedWriter(type)(value, out, '')
   return out.finish()
 }
 
@@ -25,56 +25,63 @@ export function encodeAvroRecord(type: Avro, value: unknown): Buffer {
   return type.kind === 'bytes' && fits(type, value) ? Buffer.from(bytesFor(type, value, '')) : encodeAvro(type, value)
 }
 
-function write(type: Avro, value: unknown, out: ByteWriter, path: string): void {
-  if (type.kind === 'union') {
-    writeUnion(type, value, out, path)
-    return
+/** `path` names the value in errors. */
+type Write = (value: unknown, out: ByteWriter, path: string) => void
+
+const sharedWriters = new WeakMap<Avro, Write>()
+
+function sharedWriter(type: Avro): Write {
+  let write = sharedWriters.get(type)
+  if (write === undefined) sharedWriters.set(type, (write = type.kind === 'record' ? recordWriter(type) : writerFor(type)))
+  return write
+}
+
+/** The writers of a record's fields and a union's branches are built on first use, because types can be recursive. */
+function writerFor(type: Avro): Write {
+  if (type.kind === 'record') return sharedWriter(type)
+  if (type.kind === 'union') return unionWriter(type)
+  const write = uncheckedWriter(type)
+  return (value, out, path) => {
+    if (!fits(type, value)) throw mismatch(type, value, path)
+    write(value, out, path)
   }
-  if (!fits(type, value)) throw mismatch(type, value, path)
+}
+
+function uncheckedWriter(type: Exclude<Avro, RecordType | Union>): Write {
   switch (type.kind) {
     case 'null':
-      break
+      return () => {}
     case 'boolean':
-      out.byte(value === true ? 1 : 0)
-      break
+      return (value, out) => out.byte(value === true ? 1 : 0)
     case 'int':
     case 'long':
-      out.long(value instanceof Date ? storedTime(type, value)! : (value as number | bigint))
-      break
+      return (value, out) => out.long(value instanceof Date ? storedTime(type, value)! : (value as number | bigint))
     case 'float':
-      out.float(floatOf(value, 'float')!)
-      break
+      return (value, out) => out.float(floatOf(value, 'float')!)
     case 'double':
-      out.double(floatOf(value, 'double')!)
-      break
+      return (value, out) => out.double(floatOf(value, 'double')!)
     case 'string':
-      out.text(value as string)
-      break
-    case 'bytes': {
-      const bytes = bytesFor(type, value, path)
-      out.long(bytes.length)
-      out.raw(bytes)
-      break
-    }
+      return (value, out) => out.text(value as string)
+    case 'bytes':
     case 'fixed':
-      out.raw(bytesFor(type, value, path))
-      break
+      return (value, out, path) => {
+        const bytes = bytesFor(type, value, path)
+        if (type.kind === 'bytes') out.long(bytes.length)
+        out.raw(bytes)
+      }
     case 'enum':
-      out.long(type.symbols.indexOf(value as string))
-      break
+      return (value, out) => out.long(type.symbols.indexOf(value as string))
     case 'array': {
-      const items = value as readonly unknown[]
-      if (items.length > 0) out.long(items.length)
-      for (const [index, item] of items.entries()) write(type.items, item, out, `${path}[${index}]`)
-      out.long(0)
-      break
+      const writeItem = writerFor(type.items)
+      return (value, out, path) => {
+        const items = value as readonly unknown[]
+        if (items.length > 0) out.long(items.length)
+        for (let index = 0; index < items.length; index++) writeItem(items[index], out, `${path}[${index}]`)
+        out.long(0)
+      }
     }
     case 'map':
-      writeMap(type.values, value as object, out, path)
-      break
-    case 'record':
-      writeRecord(type, value as object, out, path)
-      break
+      return mapWriter(writerFor(type.values))
   }
 }
 
@@ -93,37 +100,61 @@ function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
   throw new MismatchError(path, `is ${String(exact)}, but the schema expects ${expected}`)
 }
 
-function writeMap(values: Avro, map: object, out: ByteWriter, path: string): void {
-  const entries = Object.entries(map)
-  if (entries.length > 0) out.long(entries.length)
-  try {
-    for (const [key, value] of entries) {
-      out.text(key)
-      write(values, value, out, `${path}.${key}`)
+function mapWriter(writeItem: Write): Write {
+  return (map, out, path) => {
+    const entries = Object.entries(map as object)
+    if (entries.length > 0) out.long(entries.length)
+    try {
+      for (const [key, value] of entries) {
+        out.text(key)
+        writeItem(value, out, `${path}.${key}`)
+      }
+    } catch (error) {
+      if (isMismatch(error)) error.field = path
+      throw error
     }
-  } catch (error) {
-    if (isMismatch(error)) error.field = path
-    throw error
-  }
-  out.long(0)
-}
-
-function writeRecord(type: RecordType, value: object, out: ByteWriter, path: string): void {
-  for (const { name, type: inner, default: fallback } of type.fields) {
-    const given = ownProperty(value, name)
-    write(
-      inner,
-      given === undefined ? fromDefault(inner, fallback) : given,
-      out,
-      path === '' ? name : `${path}.${name}`,
-    )
+    out.long(0)
   }
 }
 
-function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string): void {
-  const [branch, inner] = selectBranch(type, value, path)
-  out.long(type.branches.indexOf(branch))
-  write(branch, inner, out, path)
+function recordWriter(type: RecordType): Write {
+  const { fields } = type
+  const writers: (Write | undefined)[] = []
+  return (value, out, path) => {
+    if (!isPlainObject(value)) throw mismatch(type, value, path)
+    // Most values have exactly the record's fields, in its order, and then need no lookups by name.
+    const isExactShape = hasFieldsInOrder(type, value)
+    if (!isExactShape && findFieldMismatch(type, value) !== null) throw mismatch(type, value, path)
+    const values = isExactShape ? Object.values(value) : fields.map(({ name }) => ownProperty(value, name))
+    for (let index = 0; index < fields.length; index++) {
+      const { name, type: inner, default: fallback } = fields[index]!
+      const given = values[index]
+      const write = (writers[index] ??= writerFor(inner))
+      write(given === undefined ? fromDefault(inner, fallback) : given, out, path === '' ? name : `${path}.${name}`)
+    }
+  }
+}
+
+function hasFieldsInOrder({ fields }: RecordType, value: object): boolean {
+  const names = Object.keys(value)
+  return names.length === fields.length && names.every((name, index) => name === fields[index]!.name)
+}
+
+function unionWriter(type: Union): Write {
+  const { branches } = type
+  const writers: (Write | undefined)[] = []
+  const nullIndex = branches.length === 2 ? branches.findIndex(({ kind }) => kind === 'null') : -1
+  const writeBranch = (index: number, value: unknown, out: ByteWriter, path: string): void => {
+    out.long(index)
+    ;(writers[index] ??= writerFor(branches[index]!))(value, out, path)
+  }
+  return (value, out, path) => {
+    // An optional type has no ambiguous values.
+    const optional = value === null || value === undefined ? nullIndex : 1 - nullIndex
+    if (nullIndex >= 0 && fits(branches[optional]!, value)) return writeBranch(optional, value, out, path)
+    const [branch, inner] = selectBranch(type, value, path)
+    writeBranch(branches.indexOf(branch), inner, out, path)
+  }
 }
 
 /**
@@ -202,7 +233,7 @@ function fits(type: Avro, value: unknown): boolean {
     case 'map':
       return isPlainObject(value)
     case 'record':
-      return isPlainObject(value) && findFieldMismatch(type, value) === null
+      return isPlainObject(value) && (hasFieldsInOrder(type, value) || findFieldMismatch(type, value) === null)
     case 'union':
       return type.branches.some((branch) => fits(branch, value)) || unwrapUnion(type, value) !== null
   }

@@ -13,7 +13,7 @@ interface Fields {
 }
 
 /** Memoizes weakly, so a result is collected with either schema. */
-function memoizePair<W extends object, R extends object, T>(
+export function memoizePair<W extends object, R extends object, T>(
   resolve: (writer: W, reader: R) => T,
 ): (writer: W, reader: R) => T {
   const byReader = new WeakMap<R, WeakMap<W, T>>()
