@@ -10,12 +10,12 @@ const response = (transactionalId = 'id', errorCode: number = NONE) =>
 const unsupported = () => Promise.reject(Object.create(UnsupportedRequestError.prototype) as Error)
 
 /** Verifies one partition with a coordinator on another broker. */
-function verifier(request: () => Promise<object>, addsPartitions = false) {
+function verifier(request: () => Promise<object>, addsPartitions = false, clock = new SimClock()) {
   const topics = { topic: () => ({ partitions: new Map([[0, { leader: 2 }]]) }) }
   const manager = new AddPartitionsToTxnManager({
     id: 1,
-    clock: new SimClock(),
-    config: { number: () => 0 },
+    clock,
+    config: { number: (name: string) => (name.endsWith('max.ms') ? 100 : 20) },
     metadata: { image: { topics } },
     peers: { request },
     transactions: { partitionFor: () => 0 },
@@ -41,6 +41,21 @@ it.each([
   ['omits the transaction', () => response('other')],
 ])('admits no records if the coordinator %s', async (_, request) => {
   expect(await verifier(request)(0)).toBe(NETWORK_EXCEPTION)
+})
+
+it('asks a busy coordinator again at once, and then backs off', async () => {
+  const clock = new SimClock()
+  const askedAt: number[] = []
+  const resultsByPartition = [{ partitionIndex: 0, partitionErrorCode: ErrorCode.CONCURRENT_TRANSACTIONS }]
+  const busy = async () => {
+    askedAt.push(clock.monotonic())
+    const topicResults = [{ name: 'orders', resultsByPartition }]
+    return { errorCode: NONE, resultsByTransaction: [{ transactionalId: 'id', topicResults }] }
+  }
+  const result = verifier(busy, true, clock)(0)
+  await clock.runFor(200)
+  expect(await result).toBe(ErrorCode.CONCURRENT_TRANSACTIONS)
+  expect(askedAt.map((ms) => ms - askedAt[0]!)).toEqual([0, 1, 3, 7, 15, 31, 51, 71, 91, 111])
 })
 
 it('skips an old coordinator only if the client adds its own partitions', async () => {

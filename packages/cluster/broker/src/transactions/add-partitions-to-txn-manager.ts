@@ -6,7 +6,7 @@
  * verifies.
  */
 
-import { type Clock, LruCache, sleep } from '@ottla/base'
+import { backoffMs, type Clock, LruCache, sleep } from '@ottla/base'
 import { TRANSACTION_TOPIC } from '@ottla/base/system-topics'
 import {
   contains,
@@ -47,6 +47,8 @@ type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
 const INTER_BROKER_SINCE = 4
 /** The transaction version of clients that let the leader add their partitions. */
 const TRANSACTION_VERSION_2 = 2
+/** The markers need about one flush. Kafka's fixed backoff, which is the longest here, would take several. */
+const FIRST_BACKOFF_MS = 1
 const MAX_REMEMBERED_ID_BYTES = 2 * 1024 * 1024
 const ENTRY_OVERHEAD_BYTES = 100
 
@@ -95,11 +97,11 @@ export class AddPartitionsToTxnManager {
   async #verifyWithRetries(coordinator: number, request: VerificationRequest): Promise<VerificationResult> {
     const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
-    for (;;) {
+    for (let retries = 0; ; retries++) {
       const result = await this.#verifyRemotely(coordinator, request)
       const isBusy = hasOutcome(request, result, ErrorCode.CONCURRENT_TRANSACTIONS)
       if (!isBusy || clock.monotonic() >= deadline) return result
-      await sleep(clock, config.number('add.partitions.to.txn.retry.backoff.ms'))
+      await sleep(clock, backoffMs(retries, FIRST_BACKOFF_MS, config.number('add.partitions.to.txn.retry.backoff.ms')))
     }
   }
 

@@ -6,7 +6,7 @@
  */
 const DOCUMENTATION = `
 add.partitions.to.txn.retry.backoff.max.ms: The maximum backoff, in milliseconds, before the broker asks again whether a partition belongs to a transaction.
-add.partitions.to.txn.retry.backoff.ms: The initial backoff, in milliseconds, before the broker asks again whether a partition belongs to a transaction.
+add.partitions.to.txn.retry.backoff.ms: The longest backoff, in milliseconds, before the broker asks again whether a partition belongs to a transaction.
 advertised.listeners: The addresses that the broker tells clients and other brokers to connect to, if they differ from listeners.
 alter.config.policy.class.name: The Java class that validates config changes.
 alter.log.dirs.replication.quota.window.num: The number of samples over which the rate of moves between log directories is measured.
