@@ -97,6 +97,13 @@ it.for(['enabled', 'disabled'] as const)(
   },
 )
 
+it('writes a header whose name is also a property of every object', async () => {
+  const record = { topic: 'out', key: 'k', value: 'v', headers: { constructor: 'a' }, source: {}, offset: { line: 1 } }
+  const { run, progress } = await setUp('disabled', () => [[record]])
+  await run()
+  expect(await progress()).toEqual([{ line: 1 }, 0])
+})
+
 function change(line: number, continuesTransaction = false): SourceRecord {
   return {
     topic: 'out',

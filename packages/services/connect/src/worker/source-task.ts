@@ -1,6 +1,6 @@
 /** Runs a source task: reads, transforms, converts and produces records, and commits offsets. */
 
-import { settledWithin, sleep } from '@ottla/base'
+import { type Awaitable, after, recover, settledWithin, sleep } from '@ottla/base'
 import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata } from '@ottla/client'
 import type { TableSchemas } from '@ottla/platform'
 import { createHostedTopic } from '@ottla/platform/hosted-topic'
@@ -24,7 +24,7 @@ import { SourceOffsetCommitter } from './source-offset-committer.ts'
 import { transactionalIdOf } from './store-tasks.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
-import { ErrorTolerance, runStage, Secrets, StageError } from './tolerance.ts'
+import { ErrorTolerance, runStage, Secrets, type Stage, StageError } from './tolerance.ts'
 import { newTopicOf, TOPIC_MAY_EXIST_ERRORS } from './topic-creation.ts'
 import { TransactionalWriter } from './transactional-writer.ts'
 
@@ -46,6 +46,8 @@ const RECORD_ERROR_CODES = new Set([
   'INVALID_RECORD',
   'INVALID_TIMESTAMP',
 ])
+
+type ConvertedRecord = ProducerRecord & { readonly topic: string }
 
 interface OutgoingBatch {
   readonly topic: string
@@ -237,13 +239,23 @@ class WorkerSourceTask {
     if (records.length === 0) return
     const batches: OutgoingBatch[] = []
     let weight = records.length
+    // A failed call does not say which record has failed, so one that may be skipped needs a call of its own.
+    const sharesCalls = this.#writer !== null || this.#config['errors.tolerance'] === 'none'
+    let open: { readonly topic: string; readonly records: ProducerRecord[] } | undefined
     for (const record of records) {
       if ('records' in record) {
         weight += Math.floor(record.bytes / BYTES_PER_RECORD)
         await this.#addRaw(record, batches)
       } else if ('topic' in record) {
-        const converted = await this.#convertWithRetries(recordOf(record), record.source)
-        if (converted !== null) batches.push(this.#stamped(converted))
+        // Awaiting a plain value would cost more than most conversions.
+        let converted = this.#convertWithRetries(recordOf(record), record.source)
+        if (converted instanceof Promise) converted = await converted
+        if (converted !== null) {
+          if (!sharesCalls || open?.topic !== converted.topic || open !== batches.at(-1)) {
+            batches.push((open = { topic: converted.topic, records: [] }))
+          }
+          open.records.push(this.#captureClock?.stamp(converted) ?? converted)
+        }
       }
       if (!continuesTransaction(record)) this.#captureClock?.endTransaction()
     }
@@ -283,12 +295,16 @@ class WorkerSourceTask {
     for (const record of records) {
       const converted = await this.#convertWithRetries(recordOfRaw(topic, record), source)
       if (converted !== null) {
-        batches.push({ ...converted, onAcknowledged: (metadata) => onAcknowledged?.([record], metadata) })
+        batches.push({
+          topic: converted.topic,
+          records: [converted],
+          onAcknowledged: (metadata) => onAcknowledged?.([record], metadata),
+        })
       }
     }
   }
 
-  #convertWithRetries(record: ConnectRecord, source: Fields): Promise<OutgoingBatch | null> {
+  #convertWithRetries(record: ConnectRecord, source: Fields): Awaitable<ConvertedRecord | null> {
     return this.#tolerance.attempt(() => this.#convert(record), { source }, this.#task.signal)
   }
 
@@ -339,29 +355,41 @@ class WorkerSourceTask {
   }
 
   /** null if a transformation has dropped the record. */
-  async #convert(from: ConnectRecord): Promise<OutgoingBatch | null> {
-    const { key, value, header } = this.#converters
-    let record: ConnectRecord | null
-    try {
-      record = await runStage('TRANSFORMATION', () => this.#transform(from))
-    } catch (error) {
-      throw error instanceof StageError ? await this.#secrets.redact(error, [from.topic]) : error
-    }
-    if (record === null) return null
+  #convert(from: ConnectRecord): Awaitable<ConvertedRecord | null> {
+    const transformed = recover(
+      () => runStage('TRANSFORMATION', () => this.#transform(from)),
+      async (error) => {
+        throw error instanceof StageError ? await this.#secrets.redact(error, [from.topic]) : error
+      },
+    )
+    return after(transformed, (record) => record && this.#serialize(record))
+  }
+
+  #serialize(record: ConnectRecord): Awaitable<ConvertedRecord> {
     const { topic, partition, timestamp } = record
-    const headers: Record<string, (Buffer | null)[]> = {}
-    for (const candidate of record.headers) {
-      const bytes = await runStage('HEADER_CONVERTER', () => header.toBytes(topic, candidate.data))
-      ;(headers[candidate.key] ??= []).push(bytes)
+    const toBytes = (stage: Stage, part: 'key' | 'value'): Awaitable<Buffer | null> =>
+      runStage(stage, () => this.#converters[part].toBytes(topic, record[part]))
+    return after(record.headers.length === 0 ? undefined : this.#serializeHeaders(record), (headers) =>
+      after(toBytes('KEY_CONVERTER', 'key'), (key) =>
+        after(toBytes('VALUE_CONVERTER', 'value'), (value) => ({
+          topic,
+          key,
+          value,
+          headers,
+          partition: partition ?? undefined,
+          timestamp: timestamp ?? undefined,
+        })),
+      ),
+    )
+  }
+
+  async #serializeHeaders({ topic, headers }: ConnectRecord): Promise<Record<string, (Buffer | null)[]>> {
+    const serialized = Object.create(null) as Record<string, (Buffer | null)[]>
+    for (const { key, data } of headers) {
+      const bytes = await runStage('HEADER_CONVERTER', () => this.#converters.header.toBytes(topic, data))
+      ;(serialized[key] ??= []).push(bytes)
     }
-    const converted = {
-      key: await runStage('KEY_CONVERTER', () => key.toBytes(topic, record.key)),
-      value: await runStage('VALUE_CONVERTER', () => value.toBytes(topic, record.value)),
-      headers,
-      ...(partition === null ? {} : { partition }),
-      ...(timestamp === null ? {} : { timestamp }),
-    }
-    return { topic, records: [converted] }
+    return serialized
   }
 
   async #schemasOf(sample: SourceRecord): Promise<TableSchemas | null> {

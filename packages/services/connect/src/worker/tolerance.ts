@@ -1,5 +1,5 @@
 /** Error handling for conversions and transformations: retry, then fail or skip the record. */
-import { backoffMs, sleep } from '@ottla/base'
+import { type Awaitable, backoffMs, recover, sleep } from '@ottla/base'
 import type { Converter } from '../converters/converter.ts'
 import { ConfigError, DataError, RetriableError, RuleFailedError, UnusableTargetError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
@@ -78,6 +78,12 @@ export function withoutSecrets(error: StageError): StageError {
   return new StageError(stage, hidden, transformation)
 }
 
+interface RetryOptions {
+  readonly where: object
+  readonly signal: AbortSignal
+  readonly onDropped: ((error: StageError) => Promise<void>) | undefined
+}
+
 export class ErrorTolerance {
   readonly #host: TaskHost
   readonly #connector: string
@@ -91,38 +97,48 @@ export class ErrorTolerance {
     this.#config = config
   }
 
-  /** Returns null if the record was dropped. `where` is log context. `onDropped` can send it to a dead letter queue. */
-  async attempt<T>(
-    work: () => T | Promise<T>,
+  /**
+   * Returns null if the record was dropped, and is synchronous if `work` succeeds at once. `where` is log context.
+   * `onDropped` can send the record to a dead letter queue.
+   */
+  attempt<T>(
+    work: () => Awaitable<T>,
     where: object,
     signal: AbortSignal,
-    onDropped: (error: StageError) => Promise<void> = async () => {},
+    onDropped?: (error: StageError) => Promise<void>,
+  ): Awaitable<T | null> {
+    return recover<T | null>(work, (error) => this.#retry(work, error, { where, signal, onDropped }))
+  }
+
+  async #retry<T>(
+    work: () => Awaitable<T>,
+    firstError: unknown,
+    { where, signal, onDropped }: RetryOptions,
   ): Promise<T | null> {
     const { clock } = this.#host
     const limit = this.#config['errors.retry.timeout']
     const end = limit < 0 ? Infinity : clock.monotonic() + limit
-    for (let retries = 0; ; retries++) {
+    for (let retries = 0, error = firstError; ; retries++) {
+      if (!(error instanceof StageError)) throw error
+      // An unavailable registry or a failed login is not the record's fault, so the record must not be dropped.
+      if (error.reason instanceof ConfigError) throw error
+      if (error.reason instanceof RetriableError) {
+        if (signal.aborted) throw error
+        this.#reportRetry(error.message)
+        await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
+      } else if (clock.monotonic() < end && !signal.aborted) {
+        await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, this.#config['errors.retry.delay.max.ms']), signal)
+      } else {
+        this.drop(error, where)
+        await onDropped?.(error)
+        return null
+      }
       try {
         const result = await work()
-        if (retries > 0) this.#reportRetry(null)
+        this.#reportRetry(null)
         return result
-      } catch (error) {
-        if (!(error instanceof StageError)) throw error
-        // An unavailable registry or a failed login is not the record's fault, so the record must not be dropped.
-        if (error.reason instanceof ConfigError) throw error
-        if (error.reason instanceof RetriableError) {
-          if (signal.aborted) throw error
-          this.#reportRetry(error.message)
-          await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, MAX_BACKOFF_MS), signal)
-          continue
-        }
-        if (clock.monotonic() < end && !signal.aborted) {
-          await sleep(clock, backoffMs(retries, INITIAL_BACKOFF_MS, this.#config['errors.retry.delay.max.ms']), signal)
-          continue
-        }
-        this.drop(error, where)
-        await onDropped(error)
-        return null
+      } catch (nextError) {
+        error = nextError
       }
     }
   }
