@@ -31,12 +31,14 @@ export class Gateway {
   readonly app: Pick<App, 'fetch'>
   readonly #options: GatewayOptions
   readonly #meters: Meters
+  readonly #live: FeedManager
   readonly #mqtt: MqttServer[] = []
 
   constructor(options: GatewayOptions) {
     this.#options = options
     const tokens = new Tokens(options.secret)
     const live = new FeedManager(options.clients.revalidationIntervalMs)
+    this.#live = live
     this.#meters = new Meters(options.metrics)
     options.metrics.gauge(metricId('Listeners'), () => live.listeners)
     const routes = [
@@ -47,6 +49,10 @@ export class Gateway {
       ...version3Routes,
     ]
     this.app = gatewayApp(routes, { ...options, tokens, meters: this.#meters })
+  }
+
+  get listenerCount(): number {
+    return this.#live.listeners
   }
 
   /** Opens a port for MQTT, and resolves to its URL. Rejects for a wrong option, or if the port is in use. */

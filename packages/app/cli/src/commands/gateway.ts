@@ -70,7 +70,6 @@ Examples:
 }
 
 async function run(options: GatewayOptions): Promise<void> {
-  keepHeapSmall()
   const { host, mqttPort, mqttRoute: routes, mqttMaxPacket: maxPacketBytes } = options
   if (mqttPort === undefined && (routes.length > 0 || maxPacketBytes !== undefined)) {
     throw new CliError('the MQTT options require a port: add --mqtt-port 1883', { exitCode: 2 })
@@ -96,6 +95,7 @@ async function run(options: GatewayOptions): Promise<void> {
     // Fail fast on a wrong bootstrap address.
     await withKafka(options, async () => {})
     const opened = await server.open()
+    keepHeapSmallForListeners(opened)
     const listen = (on: number): Promise<string> =>
       opened.listenMqtt({ host, port: on, tls, routes, maxPacketBytes }).catch((error: Error) => {
         throw new CliError(`MQTT cannot start: ${error.message}`, { cause: error, exitCode: 2 })
@@ -110,11 +110,19 @@ async function run(options: GatewayOptions): Promise<void> {
   }
 }
 
+const MANY_LISTENERS = 100
+const LISTENER_CHECK_INTERVAL_MS = 250
+
 /**
  * Objects awaiting a subscriber's next event survive minor GCs. V8 would respond by growing the young generation to 128
- * MB, and the old generation to three times its live size.
+ * MB, and the old generation to three times its live size. Preventing that doubles the CPU time of large produce
+ * requests, so it waits for many listeners.
  */
-function keepHeapSmall(): void {
-  setFlagsFromString('--semi-space-growth-factor=1')
-  setFlagsFromString('--heap-growing-percent=20')
+function keepHeapSmallForListeners(gateway: { readonly listenerCount: number }): void {
+  const timer = setInterval(() => {
+    if (gateway.listenerCount < MANY_LISTENERS) return
+    clearInterval(timer)
+    setFlagsFromString('--semi-space-growth-factor=1')
+    setFlagsFromString('--heap-growing-percent=20')
+  }, LISTENER_CHECK_INTERVAL_MS).unref()
 }
