@@ -68,7 +68,7 @@ it.each([
 })
 
 it.each(['csv', 'json'])('keeps characters that span two chunks of %s', async (format) => {
-  const text = '€😀'.repeat(40_000)
+  const text = '€😀'.repeat(100_000)
   await load(`a.${format}`, format === 'csv' ? `text\n${text}` : JSON.stringify([{ text }]))
   expect(await stored()).toBe(`${JSON.stringify({ text })};`)
 })

@@ -31,6 +31,8 @@ export interface InputOptions extends CsvOptions {
 
 /** Parquet's magic is followed by the first byte of a Thrift structure, which sets it apart from text. */
 const SIGNATURES = { parquet: 'PAR1\x15', avro: 'Obj\x01' }
+/** Each read is a trip through the thread pool. */
+const READ_BYTES = 256 * 1024
 const GZIP_SUFFIX = /\.gz$/i
 const FORMATS_BY_EXTENSION: Readonly<Record<string, InputFormat>> = {
   '.csv': 'csv',
@@ -82,7 +84,7 @@ async function parseFile(file: string, format: InputFormat, options: InputOption
 
 async function* fileChunks(path: string, isQuiet: boolean): AsyncGenerator<Buffer> {
   const stats = await stat(path)
-  const file = createReadStream(path)
+  const file = createReadStream(path, { highWaterMark: READ_BYTES })
   const progress = isQuiet ? null : new Progress('bytes read', stats.isFile() ? stats.size : Infinity)
   try {
     for await (const chunk of GZIP_SUFFIX.test(path) ? pipeline(file, createGunzip(), () => {}) : file) {
