@@ -92,6 +92,7 @@ const ON_LOCAL_DISK: readonly Workload[] = [
   }),
   workload('backlog', 'Draining a backlog', { scenario: 'drain', backlogRecords: 1_000_000 }),
   workload('peak-100', 'Peak, 100 partitions', PEAK),
+  workload('peak-1-default', 'Peak, 1 partition', { ...PEAK, partitions: 1 }),
   workload('peak-1', 'Peak, 1 partition, large batches', { ...PEAK, ...LARGE_BATCHES }),
   workload('replicated', 'Replication factor 3', { replicationFactor: 3, rate: 1000, maxWarmUpSeconds: 240 }),
   workload('peak-replicated', 'Peak, replication factor 3', { ...PEAK, replicationFactor: 3 }),
