@@ -49,3 +49,21 @@ export function formatKeyWindow({ start, end }: KeyWindow): string {
 export function readLong(bytes: Buffer, position: number): number {
   return bytes.readInt32BE(position) * 2 ** 32 + bytes.readUInt32BE(position + 4)
 }
+
+export function writeLong(bytes: Buffer, position: number, value: number | bigint): void {
+  // Several times faster than converting to a bigint.
+  if (typeof value === 'number' && Number.isSafeInteger(value)) {
+    bytes.writeInt32BE(Math.floor(value / 2 ** 32), position)
+    bytes.writeUInt32BE(value >>> 0, position + 4)
+  } else {
+    bytes.writeBigInt64BE(BigInt(value), position)
+  }
+}
+
+/** The bytes of a key, followed by times. */
+export function withTimes(key: Buffer, times: readonly number[]): Buffer {
+  const bytes = Buffer.allocUnsafe(key.length + 8 * times.length)
+  bytes.set(key)
+  for (let index = 0; index < times.length; index++) writeLong(bytes, key.length + 8 * index, times[index]!)
+  return bytes
+}

@@ -56,4 +56,5 @@ export interface OutputRecord extends Omit<RawRecord, 'timestamp'> {
   readonly refused: ((error: unknown) => void) | undefined
 }
 
-export const NO_HEADERS: RecordHeaders = Object.freeze(Object.create(null) as RecordHeaders)
+/** Not `Object.create(null)`, which V8 lists and copies slowly. */
+export const NO_HEADERS: RecordHeaders = Object.freeze(Object.setPrototypeOf({}, null) as RecordHeaders)

@@ -1,6 +1,6 @@
 import { assertOptions, crc32, option, stringifyJson, stringifyJsonNumbers } from '@ottla/base'
 import { type Encoded, json, type Serde, type SerdeContext } from '@ottla/client'
-import { KEY_WINDOW_BYTES, readKeyWindow, readLong } from '@ottla/client/windowed-key'
+import { KEY_WINDOW_BYTES, readKeyWindow, readLong, withTimes, writeLong } from '@ottla/client/windowed-key'
 import { type Awaitable, after } from './dsl/stream-steps.ts'
 import { SchemaNotCachedError, StreamsError } from './errors.ts'
 import { isPromise } from './runtime/ordered-calls.ts'
@@ -38,17 +38,7 @@ export function long(options: { readonly exactNumbers?: boolean } = {}): Serde<n
   }
 }
 
-export { readLong }
-
-export function writeLong(bytes: Buffer, position: number, value: number | bigint): void {
-  // Several times faster than converting to a bigint.
-  if (typeof value === 'number' && Number.isSafeInteger(value)) {
-    bytes.writeInt32BE(Math.floor(value / 2 ** 32), position)
-    bytes.writeUInt32BE(value >>> 0, position + 4)
-  } else {
-    bytes.writeBigInt64BE(BigInt(value), position)
-  }
-}
+export { readLong, withTimes, writeLong }
 
 /** The serde of keys if the application does not choose one: strings. */
 export const defaultKeySerde: Serde<unknown> = {
@@ -181,14 +171,6 @@ export function toBuffer(encoded: Encoded): Buffer {
   if (typeof encoded === 'string') return Buffer.from(encoded)
   if (Buffer.isBuffer(encoded)) return encoded
   return Buffer.from(encoded.buffer, encoded.byteOffset, encoded.byteLength)
-}
-
-/** The bytes of a key, followed by times. */
-export function withTimes(key: Buffer, times: readonly number[]): Buffer {
-  const bytes = Buffer.allocUnsafe(key.length + 8 * times.length)
-  key.copy(bytes)
-  for (const [index, time] of times.entries()) writeLong(bytes, key.length + 8 * index, time)
-  return bytes
 }
 
 /** Serializes for a topic, where the serde may be async. */

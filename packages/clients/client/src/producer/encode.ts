@@ -95,9 +95,13 @@ function encodeHeader(name: string, value: unknown): HeaderList[number] {
 }
 
 function headersOf(headers: NonNullable<ProducerRecord['headers']>): HeaderList {
-  return Object.entries(headers).flatMap(([name, value]) =>
-    Array.isArray(value) ? value.map((headerValue) => encodeHeader(name, headerValue)) : [encodeHeader(name, value)],
-  )
+  const list: HeaderList = []
+  for (const name of Object.keys(headers)) {
+    const value = headers[name]
+    if (!Array.isArray(value)) list.push(encodeHeader(name, value))
+    else for (const item of value) list.push(encodeHeader(name, item))
+  }
+  return list
 }
 
 function invalidArgument(message: string): KafkaError {

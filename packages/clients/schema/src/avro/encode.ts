@@ -32,7 +32,10 @@ const sharedWriters = new WeakMap<Avro, Write>()
 
 function sharedWriter(type: Avro): Write {
   let write = sharedWriters.get(type)
-  if (write === undefined) sharedWriters.set(type, (write = type.kind === 'record' ? recordWriter(type) : writerFor(type)))
+  if (write === undefined) {
+    write = type.kind === 'record' ? recordWriter(type) : writerFor(type)
+    sharedWriters.set(type, write)
+  }
   return write
 }
 

@@ -1,7 +1,7 @@
 /** The `KAFKA` format (Kafka's Java serializers for primitives) and the `DELIMITED` format. */
 import { Decimal } from '@ottla/base'
+import { readLong, writeLong } from '@ottla/client/windowed-key'
 import { BadRecord } from '../errors.ts'
-import { simplify } from '../functions/numbers.ts'
 import { asText } from '../functions/text.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Field, SqlType } from '../types/type.ts'
@@ -16,15 +16,17 @@ export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (bytes.length !== FIXED_SIZES[kind]) {
     throw new BadRecord(`${kind} in the KAFKA format must be ${FIXED_SIZES[kind]} bytes, not ${bytes.length}`)
   }
-  return kind === 'DOUBLE' ? bytes.readDoubleBE() : simplify(Decimal.fromBytes(bytes, 0))
+  if (kind !== 'BIGINT') return kind === 'DOUBLE' ? bytes.readDoubleBE() : bytes.readInt32BE()
+  const long = readLong(bytes, 0)
+  return Number.isSafeInteger(long) ? long : Decimal.fromBytes(bytes, 0).unscaled
 }
 
 export function toKafka(value: Value, { kind }: SqlType): Buffer {
   if (kind === 'STRING' || kind === 'BYTES') return Buffer.from(value as string)
-  const bytes = Buffer.alloc(FIXED_SIZES[kind]!)
+  const bytes = Buffer.allocUnsafe(FIXED_SIZES[kind]!)
   if (kind === 'DOUBLE') bytes.writeDoubleBE(value as number)
   else if (kind === 'INTEGER') bytes.writeInt32BE(value as number)
-  else bytes.writeBigInt64BE(BigInt(value as number))
+  else writeLong(bytes, 0, typeof value === 'number' ? value : BigInt(value as string))
   return bytes
 }
 

@@ -39,6 +39,7 @@ function entryList(map: JsonObject, keyType: string): Value[] {
 
 /** Converts a value to the schema's field names and time units. */
 export function avroValue(value: Value, given: Avro, onRounded: RoundingListener): unknown {
+  if (value === null || typeof value === 'string') return value
   const avro = withoutNull(given)
   if (avro.kind === 'record' && avro.name === VARIABLE_SCALE_DECIMAL && isNumber(value)) {
     // Equal numbers must have equal bytes, because they can be keys.
@@ -46,7 +47,7 @@ export function avroValue(value: Value, given: Avro, onRounded: RoundingListener
     const decimal = trimmed.withScale(Math.max(0, trimmed.scale))
     return { scale: decimal.scale, value: decimal.toBytes() }
   }
-  if (value === null || typeof value !== 'object') return value
+  if (typeof value !== 'object') return value
   if (value instanceof Time) return avroTime(value, avro, onRounded)
   if (avro.kind === 'array' && Array.isArray(value)) {
     return value.map((value: Value) => avroValue(value, avro.items, onRounded))
@@ -56,19 +57,27 @@ export function avroValue(value: Value, given: Avro, onRounded: RoundingListener
     const entry = item.kind === 'record' ? entryOf(item.fields) : null
     if (entry !== null) return avroValue(entryList(value, withoutNull(entry.key.type).kind), avro, onRounded)
   }
-  if (avro.kind !== 'map' && avro.kind !== 'record') return value
-  return Object.fromEntries(
-    Object.entries(value as JsonObject).map(([name, item]) => {
-      const field = avro.kind === 'map' ? { name, type: avro.values } : findByName(avro.fields, name)
-      if (field === undefined) throw new TypeError(`cannot write the row as Avro: the schema has no field ${name}`)
-      // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
-      const usesDefault = item === null && 'default' in field && field.type.kind !== 'union'
-      if (usesDefault && field.type.kind !== 'null') {
-        onRounded(`${name} is null, but its field in the schema is not nullable`)
-      }
-      return [field.name, usesDefault ? undefined : avroValue(item, field.type, onRounded)]
-    }),
-  )
+  return avro.kind === 'map' || avro.kind === 'record' ? avroFields(value as JsonObject, avro, onRounded) : value
+}
+
+function avroFields(
+  value: JsonObject,
+  avro: Avro & { readonly kind: 'map' | 'record' },
+  onRounded: RoundingListener,
+): object {
+  const converted: Record<string, unknown> = {}
+  for (const name of Object.keys(value)) {
+    const item = value[name]!
+    const field = avro.kind === 'map' ? { name, type: avro.values } : findByName(avro.fields, name)
+    if (field === undefined) throw new TypeError(`cannot write the row as Avro: the schema has no field ${name}`)
+    // As in ksqlDB, a field that cannot be null gets its default. The encoder fills it in.
+    const usesDefault = item === null && 'default' in field && field.type.kind !== 'union'
+    if (usesDefault && field.type.kind !== 'null') {
+      onRounded(`${name} is null, but its field in the schema is not nullable`)
+    }
+    setField(converted, field.name, usesDefault ? undefined : avroValue(item, field.type, onRounded))
+  }
+  return converted
 }
 
 function avroTime(time: Time, avro: Avro, onRounded: RoundingListener): unknown {
@@ -88,6 +97,7 @@ export function hasSubMillisecondTime(value: Value): boolean {
 
 /** Encodes dates as epoch days, other times as ms and bytes as base64. Field names are spelled as in `type`. */
 export function jsonValue(value: Value, type: SqlType = ANY): Value {
+  if (typeof value !== 'object') return value
   if (value instanceof Time) return value.kind === 'date' ? value.ms / DAY_MS : value.ms
   if (Buffer.isBuffer(value)) return value.toString('base64')
   if (Array.isArray(value)) return value.map((value: Value) => jsonValue(value, itemOf(type)))

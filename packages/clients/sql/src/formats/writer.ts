@@ -1,4 +1,5 @@
 import { type Awaitable, after } from '@ottla/base'
+import { withTimes } from '@ottla/client/windowed-key'
 import type { RegistryClient } from '@ottla/schema'
 import { type Column, canHoldNull, type Encoding, keyColumns, type Source, valueColumns } from '../catalog/source.ts'
 import { BadRecord } from '../errors.ts'
@@ -90,16 +91,35 @@ async function createEncoder(
   const withSchema = SCHEMA_TYPES[format] === undefined ? null : await schemaWriter(registry, target, encoding, type)
   const storesMillis = format === 'JSON' || format === 'JSON_SR' || format === 'DELIMITED'
   const exact = reportingRounding(target.onRounded, refuseUnknownFields)
+  const objectText = format === 'JSON' && !isUnwrapped ? objectTextFor(columns) : null
   return (rawValues) => {
     const values = columns.map((column, index) => coerce(rawValues[index] ?? null, column.type, column.name, exact))
     if (storesMillis && hasSubMillisecondTime(values)) target.onRounded(TRUNCATED_TIME)
     if (format === 'DELIMITED' && values.includes('')) target.onRounded('DELIMITED stores an empty string as null')
     if (format === 'DELIMITED') return Buffer.from(toDelimited(values, delimiter))
     if (format === 'KAFKA') return values[0] === null ? null : toKafka(values[0]!, columns[0]!.type)
+    if (objectText !== null) return Buffer.from(objectText(values))
     const value = isUnwrapped ? values[0]! : objectOf(columns, values)
     if (value === null) return null
     if (format === 'PROTOBUF_NOSR') return plainProtobufCodec(encoding, columns).encode(value, target.onRounded)
     return withSchema === null ? Buffer.from(jsonText(jsonValue(value))) : withSchema(value)
+  }
+}
+
+/** Writes the JSON of a row without building the object. Its members keep that object's order, on which keys depend. */
+function objectTextFor(columns: readonly Column[]): (values: readonly Value[]) => string {
+  const indexes = objectOf(columns, [...columns.keys()]) as Record<string, number>
+  const members = Object.entries(indexes).map(([name, index], position) => ({
+    prefix: `${position === 0 ? '{' : ','}${JSON.stringify(name)}:`,
+    index,
+  }))
+  return (values) => {
+    let text = ''
+    for (const { prefix, index } of members) {
+      const value = values[index]!
+      text += prefix + (Number.isFinite(value) ? String(value as number) : jsonText(jsonValue(value)))
+    }
+    return `${text}}`
   }
 }
 
@@ -119,10 +139,7 @@ export function checkFields(value: JsonObject, fields: readonly Field[], path: s
 
 /** Kafka Streams' windowed key format: the key, the end (sessions only), then the start. */
 function withWindow(key: Buffer, { start, end }: Window, type: string): Buffer {
-  const times = Buffer.alloc(type === 'session' ? 16 : 8)
-  times.writeBigInt64BE(BigInt(end))
-  times.writeBigInt64BE(BigInt(start), times.length - 8)
-  return Buffer.concat([key, times])
+  return withTimes(key, type === 'session' ? [end, start] : [start])
 }
 
 /** The number of bytes that the window of a source adds to its keys. */

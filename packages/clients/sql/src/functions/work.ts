@@ -33,7 +33,9 @@ export function spendSteps(steps: number): void {
 /** Charges the budget for a value's size. Shared references count each time, as they would in JSON. */
 export function chargeFor<T>(value: T, depth = 0): T {
   if (!budget.isActive) return value
-  if (typeof value === 'string' || Buffer.isBuffer(value)) {
+  if (typeof value === 'number') {
+    spendSteps(1)
+  } else if (typeof value === 'string' || Buffer.isBuffer(value)) {
     spendSteps(1 + value.length / 8)
   } else if (typeof value === 'bigint') {
     spendSteps(value < SMALL_BIGINT_LIMIT && value > -SMALL_BIGINT_LIMIT ? 1 : value.toString(16).length * 4)

@@ -44,15 +44,21 @@ export function compileCall<Input>(
   const kinds = args.map((_, index) => (params[index] ?? params.at(-1)!).replace('?', '') as Kind)
   for (const [index, arg] of args.entries()) checkKind(kinds[index]!, arg, call.args[index]!, call.name)
   const isCheap = CONSTANT_COST_FUNCTIONS.includes(call.name)
+  const operands = args.map(({ evaluate }, index) => ({
+    evaluate,
+    isFree: isCheap && index === 0,
+    hasKind: KIND_CHECKS[kinds[index]!][1],
+    convert: (value: Value) => coerceArgument(kinds[index]!, value, call.args[index]!, call.name),
+  }))
   return {
     type: typeof returns === 'function' ? returns(args.map(({ type }) => type)) : returns,
     evaluate: (input) => {
       const values: Value[] = []
       spendSteps(2)
-      for (const [index, { evaluate }] of args.entries()) {
-        const value = isCheap && index === 0 ? evaluate(input) : chargeFor(evaluate(input))
+      for (const { evaluate, isFree, hasKind, convert } of operands) {
+        const value = isFree ? evaluate(input) : chargeFor(evaluate(input))
         if (value === null && !acceptsNull) return null
-        values.push(value === null ? null : coerceArgument(kinds[index]!, value, call.args[index]!, call.name))
+        values.push(value === null || hasKind(value) ? value : convert(value))
       }
       const result = withSqlErrors(() => run(...values))
       return isCheap ? result : chargeFor(result)

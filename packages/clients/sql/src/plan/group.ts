@@ -126,8 +126,8 @@ export class Grouping {
     { values, args, sets, store }: Contribution,
     old: GroupState,
   ): GroupState {
-    const hasRows = old.values.length > 0 && old.rowCount !== 0
-    if (this.#hasAmbiguousKeys && hasRows && isText(old.values[0]!) !== isText(values[0]!)) {
+    const mayCollide = this.#hasAmbiguousKeys && old.values.length > 0 && old.rowCount !== 0
+    if (mayCollide && isText(old.values[0]!) !== isText(values[0]!)) {
       throw new SqlError(
         `a group has both ${describeValue(old.values[0]!)} and ${describeValue(values[0]!)}, which have the same key. Group by cast(${this.#groupKeys[0]!.name} as string)`,
       )

@@ -67,7 +67,7 @@ export function planAggregation(
       return passes === true ? { ...state, wasShown: true } : state
     }
   const types = keys.map(({ type }) => type)
-  const resultKey = (key: string, window?: Window): string => (window ? windowKey(key, types, window) : key)
+  const resultKey = resultKeyFor(types)
   const resultsOf = (key: string, state: GroupState | null, window?: Window): [string, Result][] => {
     const result = state === null ? tombstoneFor(keyValues(key, types, context.scope), window) : stored(state, window)
     const shouldEmit =
@@ -218,11 +218,19 @@ function stepsPerWindow(window: WindowClause | null): number {
   return MAX_STEPS / (window === null ? 1 : Math.ceil(window.sizeMs / window.advanceMs))
 }
 
-/** A JSON list of the values of the group and the start of the window. */
-function windowKey(key: string, types: readonly SqlType[], { start }: Window): string {
-  const isNumber = types.every(isNumeric) && /^-?\d/.test(key)
-  const values = types.length !== 1 ? key.slice(1, -1) : isNumber ? key : JSON.stringify(key === NULL_KEY ? null : key)
-  return `[${values}${types.length === 0 ? '' : ','}"${String(Time.ofMs(start))}"]`
+/** The key of a windowed result is a JSON list of the values of the group and the start of the window. */
+function resultKeyFor(types: readonly SqlType[]): (key: string, window?: Window) => string {
+  const hasNumbers = types.every(isNumeric)
+  // Consecutive results mostly share their window, whose text costs more than the rest of a result.
+  let last = { start: Number.NaN, text: '' }
+  return (key, window) => {
+    if (window === undefined) return key
+    if (window.start !== last.start) last = { start: window.start, text: String(Time.ofMs(window.start)) }
+    const isNumber = hasNumbers && /^-?\d/.test(key)
+    const values =
+      types.length !== 1 ? key.slice(1, -1) : isNumber ? key : JSON.stringify(key === NULL_KEY ? null : key)
+    return `[${values}${types.length === 0 ? '' : ','}"${last.text}"]`
+  }
 }
 
 function distinctStore(window: WindowClause | null): Aggregators['auxiliary'] {

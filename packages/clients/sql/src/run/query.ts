@@ -466,7 +466,9 @@ export class Query implements ResultMetadata {
       this.#inputBytes = sizeOfRecords(records) - records.length * RECORD_OVERHEAD_BYTES
       this.#reportMemory()
     }
-    for (const record of records) {
+    // V8 does not optimize iterators away in a loop that may await.
+    for (let index = 0; index < records.length; index++) {
+      const record = records[index]!
       if (this.#onMemory !== undefined && timeSlice.isOver) {
         await this.#emit(view, isCaughtUp)
         await timeSlice.pause()
@@ -474,7 +476,8 @@ export class Query implements ResultMetadata {
       }
       if (this.#isLimitReached) break
       this.#stepCounter.reset()
-      for (const at of sourceIndexes) {
+      for (let position = 0; position < sourceIndexes.length; position++) {
+        const at = sourceIndexes[position]!
         const pending = sources[at]!.topic === record.topic ? this.#feed(at, record) : undefined
         if (pending !== undefined) await pending
       }

@@ -45,6 +45,9 @@ const keyBytesSerde: Serde<string> = {
   deserialize: (key) => key.toString('latin1'),
 }
 
+/** Rows copy whatever they keep of a record's bytes. */
+const borrowedBytes: Serde<Buffer> = { ...bytes(), deserialize: (value) => value }
+
 /**
  * Builds a query's topology deterministically. Tables are materialized in the `results` store. Unmasking was authorized
  * when the query was created.
@@ -65,7 +68,7 @@ export async function buildTopology(query: PersistentQuery, environment: Environ
     const timeOf = inputTimer(source, query, select, environment, onLoss)
     // A topic is read once, even if a query joins it with itself.
     if (!topics.has(source.topic)) {
-      topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: bytes() })))
+      topics.set(source.topic, builder.stream(topic(source.topic, { key: keyBytesSerde, value: borrowedBytes })))
     }
     const decode: Processor<string, Buffer | null, string, Row> =
       (context) =>

@@ -42,7 +42,14 @@ export class SortedMap<V> {
 
   /** Deletes all keys less than `key`. */
   deleteBefore(key: string): void {
-    const chunks = this.#sortedChunks()
+    const chunks = this.#chunks
+    // Sorting would slow down every later insertion.
+    if (chunks === null) {
+      for (const old of this.#values.keys()) {
+        if (old < key) this.#values.delete(old)
+      }
+      return
+    }
     const removed = chunks.splice(0, findChunk(chunks, key))
     if (chunks.length > 0) removed.push(chunks[0]!.splice(0, lowerBound(chunks[0]!, key)))
     for (const chunk of removed) {
