@@ -209,7 +209,46 @@ it.each([
     const declared = declare(`${column} int`, `value_format = '${format}'`)
     expect((await run(`${declared} select sum(${column}) as n from s`)).rows).toBe('[{"N":10}]')
   }
-  expect((await run('select * from $')).rows).toBe('[{"amt":5},{"amount":5}]')
+  const first = format === 'AVRO' ? 'amount' : 'amt'
+  expect((await run('select * from $')).rows).toBe(`[{"${first}":5},{"amount":5}]`)
+})
+
+it('gives whole rows and structs of an undeclared Avro topic the form of its latest schema', async () => {
+  const { name, run } = await topicOf([])
+  const record = (recordName: string, ...fields: object[]) => ({ type: 'record', name: recordName, fields })
+  const text = (fieldName: string, more = {}) => ({ name: fieldName, type: 'string', ...more })
+  const added = [text('z', { default: 'z' }), { name: 'n', type: ['null', 'int'], default: null }]
+  const versions = [
+    [record('P', text('name'), { name: 'a', type: record('A', text('name')) }), [2, 111, 2, 120]],
+    [
+      record('P', text('full', { aliases: ['name'] }), text('cur', { default: 'E' }), {
+        name: 'a',
+        type: record('A', ...added, text('name')),
+      }),
+      [2, 110, 2, 69, 2, 122, 0, 2, 120],
+    ],
+  ] as const
+  for (const [schema, bytes] of versions) {
+    const { id } = await registry.register(`${name}-value`, 'AVRO', JSON.stringify(schema), true)
+    await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, ...bytes) })
+  }
+  const a = '"a":{"z":"z","n":null,"name":"x"}'
+  const rows = `[{"full":"o","cur":"E",${a}},{"full":"n","cur":"E",${a}}]`
+  expect((await run('select * from $')).rows).toBe(rows)
+  expect((await run('select a, count(*) as n from $ group by a')).rows).toBe(`[{${a},"n":2}]`)
+  expect((await run('create stream $copy as select * from $; select * from $copy')).rows).toBe(rows)
+})
+
+it('does not read a key that is the text of a number as a binary one', async () => {
+  const { name, run } = await topicOf([])
+  const table = (type: string, formats: string): string =>
+    `create table t (id ${type} primary key, n int) with (kafka_topic = '$', ${formats}); select id from t`
+  await kafka.producer().send(name, { key: '1001', value: '{"n":1}' })
+  await expect(run(table('int', "value_format = 'json'"))).rejects.toThrow("key_format = 'json'")
+  expect((await run(table('int', "format = 'json'"))).rows).toBe('[{"ID":1001}]')
+  const binary = "key_format = 'kafka', value_format = 'json'"
+  expect((await run(table('int', binary))).rows).toBe('[{"ID":825241649}]')
+  await expect(run(table('bigint', binary))).rejects.toThrow('a number as text')
 })
 
 it('gives an older Avro record the default of a field that was added later', async () => {

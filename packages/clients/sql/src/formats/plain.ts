@@ -10,9 +10,26 @@ import { jsonValue } from './values.ts'
 const FIXED_SIZES: Readonly<Record<string, number>> = { INTEGER: 4, BIGINT: 8, DOUBLE: 8 }
 export const KAFKA_TYPES: readonly string[] = [...Object.keys(FIXED_SIZES), 'STRING', 'BYTES']
 
+const MAX_NUMBER_TEXT_BYTES = 32
+const MINUS = 0x2d
+
+/** True for a number as `ottla produce` and most tools write it. */
+export function isNumberText(bytes: Buffer): boolean {
+  // The first byte spares small binary numbers the conversion.
+  return (
+    bytes[0]! >= MINUS && bytes.length <= MAX_NUMBER_TEXT_BYTES && /^-?\d+(?:\.\d+)?$/.test(bytes.toString('latin1'))
+  )
+}
+
 export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
   if (kind === 'STRING') return bytes.toString()
   if (kind === 'BYTES') return Buffer.from(bytes)
+  // Four digits can also be a binary integer, but eight are as good as impossible.
+  if ((bytes.length !== FIXED_SIZES[kind] || kind !== 'INTEGER') && isNumberText(bytes)) {
+    throw new BadRecord(
+      `expected a binary ${kind} in the KAFKA format, but found a number as text. Declare the format 'json' instead`,
+    )
+  }
   if (bytes.length !== FIXED_SIZES[kind]) {
     throw new BadRecord(`${kind} in the KAFKA format must be ${FIXED_SIZES[kind]} bytes, not ${bytes.length}`)
   }

@@ -105,6 +105,7 @@ export function copyContextsOf(
   onLoss: LossHandler,
 ): ReadContext[] {
   const used = valueColumnsOf(select, sources)
+  for (const { topic, columns } of sources) reader.limitTo(topic, columns)
   return readContextsOf(select, sources, reader, onLoss).map((context, index) => ({
     ...context,
     usedColumns: used[index],

@@ -31,7 +31,7 @@ import { equalityKey } from '../functions/json.ts'
 import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import { mentionsColumn, type Select, type Value } from '../language/syntax.ts'
-import { ANY, type SqlType } from '../types/type.ts'
+import { ANY, type Field, type SqlType } from '../types/type.ts'
 import { SchemaEvolution } from './schema-evolution.ts'
 
 export type RawRecord = Pick<
@@ -97,6 +97,11 @@ export class RecordReader {
     this.#evolution = options.registry && new SchemaEvolution(options.registry, select)
     this.needsHeadersOrSize = select !== null && mentionsColumn(select, ['_HEADERS', '_SIZE'])
     this.#readsKeys = select !== null && mentionsColumn(select, ['_KEY'])
+  }
+
+  /** See `SchemaEvolution.limitTo`. */
+  limitTo(topic: string, columns: readonly Field[]): void {
+    this.#evolution?.limitTo(`${topic}-value`, columns)
   }
 
   /** Decodes a value or, if `part` is 'key', the key of a declared source. */

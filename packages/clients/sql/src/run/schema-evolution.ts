@@ -5,6 +5,7 @@ import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { expressionsOf, type Select, type Value } from '../language/syntax.ts'
 import { isObject } from '../plan/row.ts'
+import type { Field } from '../types/type.ts'
 
 type Registry = Pick<RegistryClient, 'idsOf' | 'byId'>
 type Names = ReadonlyMap<string, ReadonlySet<string>>
@@ -19,6 +20,7 @@ export class SchemaEvolution {
   /** In upper case. */
   readonly #mentioned: ReadonlySet<string>
   readonly #defaults = new AddedDefaults((kind, nanos) => new Time(kind, nanos))
+  readonly #columnNames = new Map<string, ReadonlySet<string>>()
   readonly #changesBySubject = new Map<string, WeakMap<KnownSchema, Changes>>()
 
   constructor(registry: Registry, select: Select | null) {
@@ -30,12 +32,21 @@ export class SchemaEvolution {
     this.#mentioned = new Set(names.map((name) => name.toUpperCase()))
   }
 
-  /** Adds the fields of other versions to a value. Without a declaration, only those that the query uses. */
+  /** A persistent query's values gain no field that its stored columns lack, because its result could not hold it. */
+  limitTo(subject: string, columns: readonly Field[]): void {
+    this.#columnNames.set(subject, new Set([...(this.#columnNames.get(subject) ?? []), ...columns.flatMap(namesIn)]))
+  }
+
+  /**
+   * Adds the fields of other versions to a value. Without a declaration, an Avro value takes the form of the latest
+   * version, and has other names only if the query uses them.
+   */
   apply(value: Value, subject: string, known: KnownSchema, isDeclared: boolean): Awaitable<Value> {
-    const isWanted = (name: string): boolean => isDeclared || this.#mentioned.has(name.toUpperCase())
+    const isUsed = (name: string): boolean => isDeclared || this.#mentioned.has(name.toUpperCase())
+    const isWanted = (name: string): boolean => isUsed(name) || this.#columnNames.get(subject)?.has(name) !== false
     return after(this.#changesBySubject.get(subject)?.get(known) ?? this.#load(subject, known), ({ names, latest }) => {
-      const filled = this.#defaults.apply(value, known, latest, isWanted) as Value
-      return names.size === 0 ? filled : withOtherNames(filled, names, isWanted)
+      const filled = this.#defaults.apply(value, known, latest, { isWanted, renames: !isDeclared }) as Value
+      return names.size === 0 ? filled : withOtherNames(filled, names, isUsed)
     })
   }
 
@@ -50,10 +61,25 @@ export class SchemaEvolution {
         `cannot compare the record's schema with the versions of ${subject}: ${(error as Error).message}`,
       )
     }
-    const changes = { names: otherFieldNames(known, versions), latest: versions.at(-1) ?? known }
+    const latest = versions.at(-1) ?? known
+    const changes = { names: withReverse(otherFieldNames(known, versions)), latest }
     this.#changesBySubject.set(subject, (this.#changesBySubject.get(subject) ?? new WeakMap()).set(known, changes))
     return changes
   }
+}
+
+function namesIn({ name, type }: Field): string[] {
+  let inner = type
+  while ('item' in inner) inner = inner.item
+  return [name, ...(inner.kind === 'STRUCT' ? inner.fields.flatMap(namesIn) : [])]
+}
+
+/** A field that has taken a later name must still lead to all its others. */
+function withReverse(names: Names): Names {
+  const renamed = [...names].flatMap(([name, others]) =>
+    Array.from(others, (other) => [other, new Set([name, ...others])] as const),
+  )
+  return new Map([...renamed, ...names])
 }
 
 function withOtherNames(value: Value, names: Names, isWanted: (name: string) => boolean): Value {
