@@ -63,7 +63,7 @@ try {
   writeSection(options.out, '## State on disk', [
     `Written by \`node bench/state.ts\`; do not edit. One run of Ottla's store (LMDB), and of \`${ROCKSDB_BINDING}\` under the same write buffer, without a broker.`,
     'Each update reads and rewrites a uniformly random row of 100 bytes with an incompressible value. The files fit into the page cache.',
-    'Updates run at full speed, with checkpoints spaced as they would be at 5,000 updates a second. Only the last series, of 2.4 million updates, is long enough to include compaction.',
+    'Updates run at full speed, with checkpoints spaced as they would be at 5,000 updates a second. Only the last series, of 4.5 million updates after a warm-up of 2.4 million, shows the steady state with merges and compaction.',
     'Write amplification is the bytes passed to write calls, per byte updated. The goal is at most 10. The figure for the device includes other processes.',
     'Finally, the process is killed during a checkpoint. Its successor replays the missing updates and verifies the rows of the last 500,000.',
     '',

@@ -74,18 +74,25 @@ async function load(): Promise<void> {
   report('Restore: CPU per key, µs', (cpuMicros() - cpu) / keys)
 }
 
+/** Resolves to the duration of each checkpoint, in ms. */
+async function runCheckpoints(intervalSeconds: number, checkpoints: number): Promise<number[]> {
+  const durations: number[] = []
+  for (let round = 0; round < checkpoints; round++) {
+    applyChanges(intervalSeconds * UPDATES_PER_SECOND, true)
+    const startMs = performance.now()
+    await dir.write([current()])
+    durations.push(performance.now() - startMs)
+  }
+  return durations
+}
+
 /** Resolves to the mean duration of a checkpoint, in ms. */
 async function update(intervalSeconds: number, checkpoints: number): Promise<number> {
   const deviceBytes = (): number => (deviceWrites(work)?.megabytes ?? Number.NaN) * 1e6
   // `write_bytes` would count a whole large folio for each dirty page.
   const before = { device: deviceBytes(), written: procField('io', 'wchar'), cpu: cpuMicros(), ms: performance.now() }
-  let checkpointMs = 0
-  for (let round = 0; round < checkpoints; round++) {
-    applyChanges(intervalSeconds * UPDATES_PER_SECOND, true)
-    const startMs = performance.now()
-    await dir.write([current()])
-    checkpointMs += performance.now() - startMs
-  }
+  const durations = await runCheckpoints(intervalSeconds, checkpoints)
+  const checkpointMs = durations.reduce((sum, ms) => sum + ms)
   await settle()
   const updates = checkpoints * intervalSeconds * UPDATES_PER_SECOND
   const logicalBytes = updates * (KEY_BYTES + VALUE_BYTES)
@@ -93,6 +100,7 @@ async function update(intervalSeconds: number, checkpoints: number): Promise<num
   report(`${label}: write amplification`, (procField('io', 'wchar') - before.written) / logicalBytes)
   report(`${label}: the same at the device`, (deviceBytes() - before.device) / logicalBytes)
   report(`${label}: duration of a checkpoint, ms`, checkpointMs / checkpoints)
+  report(`${label}: longest checkpoint, ms`, Math.max(...durations))
   report(`${label}: CPU per update, µs`, (cpuMicros() - before.cpu) / updates)
   report(`${label}: elapsed time per update, µs`, ((performance.now() - before.ms) * 1000) / updates)
   return checkpointMs / checkpoints
@@ -108,7 +116,10 @@ async function run(): Promise<void> {
   await load()
   await update(1, 20)
   await update(10, 4)
-  const checkpointMs = await update(30, 16)
+  // Both stores put off work at first, which would flatter a series that began with none outstanding.
+  await runCheckpoints(30, 16)
+  await settle()
+  const checkpointMs = await update(30, 30)
   read('Random read', (id) => table.get(id))
   read('Range of 10 rows', (id) => {
     let rows = 0

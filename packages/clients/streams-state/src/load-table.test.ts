@@ -81,3 +81,12 @@ test('the checkpoint of an incomplete bulk load matches no changelog', async () 
   expect(dir.checkpointOf('counts/0')).toEqual(markAt(5))
   expect([table.get('a')?.value.length, table.get('b')?.value.length]).toEqual([32 * 1024 * 1024, 1])
 })
+
+test('an unwritten deletion does not affect the rows of a later load', async () => {
+  const table = dir.table('counts/0')
+  table.deleteBefore('b')
+  dir.beginLoad(table)
+  await write(table, 1, { a: '1' })
+  await dir.endLoad({ table, checkpoint: markAt(1) })
+  expect(contents(table)).toEqual([['a', '1']])
+})

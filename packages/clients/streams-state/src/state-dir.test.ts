@@ -2,9 +2,8 @@ import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { open } from 'lmdb'
-import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { afterEach, beforeEach, expect, test } from 'vitest'
 import { StateDir, type StateTable } from './index.ts'
-import { Journal } from './journal.ts'
 
 let path: string
 let dir: StateDir
@@ -35,13 +34,13 @@ test('refuses the directory of an application whose id differs only in case', as
   await first.close()
 })
 
-test('records its format version, and refuses another one without changing it', async () => {
+test('records its format version, and refuses a newer one without changing it', async () => {
   const root = open({ path })
   const format = root.openDB<number, string>({ name: 'format', encoding: 'json' })
-  expect(format.get('version')).toBe(1)
-  await format.put('version', 2)
-  expect(() => new StateDir(path)).toThrow('format version 2')
   expect(format.get('version')).toBe(2)
+  await format.put('version', 3)
+  expect(() => new StateDir(path)).toThrow('format version 3')
+  expect(format.get('version')).toBe(3)
   await root.close()
 })
 
@@ -162,29 +161,4 @@ test('accounts for a value that grows, in memory and then on disk', async () => 
   expect(dir.diskBytes).toBeLessThan(500_000)
   await dir.write([{ table, checkpoint: markAt(2) }])
   expect(dir.diskBytes).toBeGreaterThan(500_000)
-})
-
-test.for(['recover', 'write'] as const)('%s completes a large write that was interrupted', async (next) => {
-  const [table, shared] = [dir.table('counts/0'), dir.table('counts/0')]
-  set(table, 'removed', 'old')
-  await dir.write([{ table, checkpoint: markAt(1) }])
-  for (const key of ['', 'l'.repeat(5000), ...Array.from({ length: 12_000 }, (_, n) => `k${n}`)]) set(table, key, key)
-  set(table, 'removed', null)
-  const { apply } = Journal.prototype as { apply: Journal['apply'] }
-  const crash = vi.spyOn(Journal.prototype, 'apply').mockImplementation(function (this: Journal, name, rows, limit) {
-    apply.call(this, name, rows, limit)
-    if (limit !== undefined) throw new Error('crashed')
-  })
-  await expect(dir.write([{ table, checkpoint: markAt(2) }])).rejects.toThrow('crashed')
-  crash.mockRestore()
-  expect(dir.checkpointOf('counts/0')).toEqual(markAt(2))
-  expect(contents(dir.table('counts/0')).length).toBeLessThan(6000)
-
-  if (next === 'recover') {
-    await dir.recover(dir.table('counts/0'))
-  } else {
-    for (const copy of [table, shared]) set(copy, 'k9999', 'newer')
-    await dir.write([{ table: shared, checkpoint: markAt(3) }])
-  }
-  expect(contents(dir.table('counts/0'))).toEqual(contents(table))
 })

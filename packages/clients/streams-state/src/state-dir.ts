@@ -4,17 +4,23 @@ import { threadId } from 'node:worker_threads'
 import { heapLimitBytes } from '@ottla/io-node'
 import { type Database, open, type RootDatabase } from 'lmdb'
 import { isSuperseded, type TableCheckpoint } from './checkpoints.ts'
-import { sortChanges } from './encoded-changes.ts'
-import { Journal, MAX_TRANSACTION_ROWS } from './journal.ts'
+import { encodeChanges } from './encoded-changes.ts'
 import { loadTable } from './load-table.ts'
+import { DEFAULT_LIMITS, type MergeLimits } from './merge-policy.ts'
 import { SortedRuns } from './sorted-runs.ts'
 import { type Checkpoint, StateTable } from './state-table.ts'
+import { TableReader } from './table-reader.ts'
+import { type Databases, readManifest, TableRuns } from './table-runs.ts'
+import { TableWriter } from './table-writer.ts'
 
-/** Covers the encoding of all tables and checkpoints in a directory. */
-const FORMAT_VERSION = 1
+/** Covers the encoding of all tables and checkpoints in a directory. Version 1 has a journal instead of runs. */
+const FORMAT_VERSION = 2
 /** LMDB reserves memory for each possible table. */
 const MAX_TABLES = 2000
 const BINARY_ENCODING = { encoding: 'binary', keyEncoding: 'binary' } as const
+
+/** A write merges this many rows for each one that it adds, so that a merge outpaces the updates. */
+const MERGE_PACE = 1.5
 
 const MAX_BUFFER_BYTES = 64 * 1024 * 1024
 /** Writing a buffer temporarily takes several times its size. */
@@ -30,6 +36,8 @@ const idsInUse = new Set<string>()
 interface Owner {
   readonly pid: number
   readonly threadId: number
+  /** The format that its release reads. Absent before version 2. */
+  readonly formatVersion?: number
 }
 
 function isAlive({ pid, threadId: thread }: Owner): boolean {
@@ -59,34 +67,35 @@ function refuseCaseCollision(path: string): void {
   }
 }
 
-/** Records the version in a new directory. Throws if the directory has another one. */
+/** Records the version in a new or older directory. Throws if the directory has a newer one. */
 function checkFormatVersion(root: RootDatabase<Buffer, Buffer>): void {
   const format = root.openDB<number, string>({ name: 'format', encoding: 'json' })
   const version = root.transactionSync(() => {
-    if (!format.doesExist('version')) format.putSync('version', FORMAT_VERSION)
+    if ((format.get('version') ?? 1) === 1) format.putSync('version', FORMAT_VERSION)
     return format.get('version')
   })
   if (version !== FORMAT_VERSION) {
-    throw new Error(`it has format version ${version}, but this release of Ottla reads only version ${FORMAT_VERSION}`)
+    throw new Error(`it has format version ${version}, but this release of Ottla reads only up to ${FORMAT_VERSION}`)
   }
 }
 
 /** The tables of one application. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
-  readonly #checkpoints: Database<Checkpoint, string>
+  readonly #databases: Databases
+  readonly #limits: MergeLimits
   /** The owner of each Streams process id. */
   readonly #processes: Database<Owner, string>
   readonly #claimedProcessIds: string[] = []
-  readonly #journal: Journal
-  readonly #rows = new WeakMap<StateTable, Database<Buffer, Buffer>>()
+  readonly #stored = new WeakMap<StateTable, { readonly reader: TableReader; readonly writer: TableWriter }>()
   readonly #path: string
   /** The spilled rows of tables that are being bulk loaded. */
   readonly #runs = new Map<StateTable, SortedRuns>()
   /** null after a write. */
   #databaseBytes: number | null = null
 
-  constructor(path: string) {
+  constructor(path: string, limits: MergeLimits = DEFAULT_LIMITS) {
+    this.#limits = limits
     this.#path = path
     let root: RootDatabase<Buffer, Buffer> | undefined
     try {
@@ -100,9 +109,12 @@ export class StateDir {
       throw new Error(`cannot use "${path}" as the state directory: ${reason}. Choose another directory`, { cause })
     }
     this.#root = root
-    this.#checkpoints = this.#root.openDB<Checkpoint, string>({ name: 'marks', encoding: 'json' })
+    this.#databases = {
+      marks: root.openDB({ name: 'marks', encoding: 'json' }),
+      blocks: root.openDB({ name: 'runs', ...BINARY_ENCODING }),
+      journal: root.openDB({ name: 'journal', encoding: 'binary', keyEncoding: 'ordered-binary' }),
+    }
     this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
-    this.#journal = new Journal(root)
     openDirs.add(this)
   }
 
@@ -120,22 +132,36 @@ export class StateDir {
     return [...this.#runs.values()].reduce((sum, runs) => sum + runs.fileBytes, this.#databaseBytes ?? 0)
   }
 
+  get #isSmall(): boolean {
+    return this.diskBytes <= this.#limits.smallDirBytes
+  }
+
   /** Opens a table, or creates it. Await `recover` before reading it. */
   table(name: string): StateTable {
-    const rows = this.#root.openDB({ name, ...BINARY_ENCODING })
-    const table = new StateTable(name, rows, this.checkpointOf(name))
-    this.#rows.set(table, rows)
+    const base = this.#root.openDB({ name, ...BINARY_ENCODING })
+    // Readers do not see the open transaction, so they cannot share the writer's indexes.
+    const reader = new TableReader(base, new TableRuns(this.#databases, name))
+    const writer = new TableWriter(base, new TableRuns(this.#databases, name), this.#limits)
+    const table = new StateTable(name, reader, this.checkpointOf(name))
+    this.#stored.set(table, { reader, writer })
     return table
   }
 
-  /** Completes any write of this table that has committed its checkpoint, but not yet updated all rows. */
-  recover(table: StateTable): Promise<void> {
-    return this.#journal.drain(table.name, this.#rows.get(table)!)
+  /** Makes a table readable after a crash, and indexes its runs without blocking the event loop for long. */
+  async recover(table: StateTable): Promise<void> {
+    const { reader, writer } = this.#stored.get(table)!
+    if (writer.hasUnmergedChanges()) {
+      await this.#commit(() => {
+        writer.adoptJournal()
+        return new Map([[writer, 0]])
+      })
+    }
+    await reader.buildIndexes()
   }
 
   /** Returns the checkpoint of a table on disk, or null if nothing was written yet. */
   checkpointOf(name: string): Checkpoint | null {
-    return this.#checkpoints.get(name) ?? null
+    return readManifest(this.#databases, name)?.checkpoint ?? null
   }
 
   /**
@@ -149,30 +175,71 @@ export class StateDir {
     )
     for (const { table } of tables) {
       if (table.isLoading) await this.#spill(table)
-      else await this.recover(table)
     }
     if (batches.length === 0) return []
     const superseded: StateTable[] = []
-    const isLarge = batches.reduce((rows, { batch }) => rows + batch.values.size, 0) > MAX_TRANSACTION_ROWS
-    await this.#root.transaction(() => {
+    const rowCount = batches.reduce((sum, { batch }) => sum + batch.values.size, 0)
+    const isInPlace = this.#isSmall && rowCount <= this.#limits.transactionRows
+    await this.#commit(() => {
+      const addedRows = new Map<TableWriter, number>()
       for (const { table, checkpoint, batch } of batches) {
-        if (isSuperseded({ table, checkpoint }, batch.isCleared, this.checkpointOf(table.name))) {
+        const { writer } = this.#stored.get(table)!
+        writer.adoptJournal()
+        addedRows.set(writer, batch.values.size)
+        if (isSuperseded({ table, checkpoint }, batch.isCleared, writer.checkpoint())) {
           superseded.push(table)
-        } else {
-          // Another process may have just written older changes.
-          this.#journal.apply(table.name, this.#rows.get(table)!)
-          table.write(isLarge ? { ...batch, values: new Map() } : batch)
-          if (isLarge) this.#journal.append(table.name, sortChanges(batch.values))
-          void this.#checkpoints.put(table.name, checkpoint)
+          continue
         }
+        if (batch.isCleared) writer.clear(checkpoint)
+        else if (batch.floor !== '') writer.deleteBefore(batch.floor)
+        writer.add([encodeChanges(batch.values)], checkpoint, isInPlace)
       }
+      return addedRows
     })
-    for (const { table, batch } of batches) {
-      await this.recover(table)
-      table.written(batch)
-    }
-    this.#databaseBytes = null
+    for (const { table, batch } of batches) table.written(batch)
     return superseded
+  }
+
+  /**
+   * Runs `change` in a transaction. It returns the rows that it has added to each table, which then merges a
+   * proportional share of its runs. The first rows are merged in the same transaction, and the rest in further ones.
+   */
+  async #commit(change: () => ReadonlyMap<TableWriter, number>): Promise<void> {
+    const { transactionRows } = this.#limits
+    const isSmall = this.#isSmall
+    const rowsToMerge = new Map<TableWriter, number>()
+    const merge = (maxRows: number, isForced: boolean): void => {
+      let room = maxRows
+      for (const [writer, rows] of rowsToMerge) {
+        const limit = isForced ? room : Math.min(rows, room)
+        const merged = writer.merge(limit, isForced)
+        if (merged < limit || (!isForced && merged === rows)) rowsToMerge.delete(writer)
+        else rowsToMerge.set(writer, rows - merged)
+        room -= merged
+        if (room === 0) return
+      }
+    }
+    // Unlike other transactions, a child transaction is aborted if it throws.
+    await this.#root.childTransaction(() => {
+      for (const [writer, rows] of change()) {
+        rowsToMerge.set(writer, Math.max(transactionRows, Math.ceil(rows * MERGE_PACE)))
+      }
+      if (this.#isSharedWithOlderRelease()) merge(Number.POSITIVE_INFINITY, true)
+      else merge(transactionRows, isSmall)
+    })
+    while (rowsToMerge.size > 0) await this.#root.childTransaction(() => merge(transactionRows, isSmall))
+    this.#databaseBytes = null
+  }
+
+  /** During a rolling upgrade, such a process has passed the version check, and would not see the rows of runs. */
+  #isSharedWithOlderRelease(): boolean {
+    const owners = Array.from(this.#processes.getRange(), ({ value }) => value)
+    const pids = owners.flatMap(({ pid, formatVersion }) => (formatVersion || pid === process.pid ? [] : pid))
+    if (pids.length === 0) return false
+    // PIDs are reused, so ask LMDB who has the directory open. Each line of its list begins with a PID.
+    this.#root.readerCheck()
+    const readers = this.#root.readerList().split('\n')
+    return readers.some((line) => pids.includes(Number.parseInt(line, 10)))
   }
 
   /**
@@ -192,13 +259,7 @@ export class StateDir {
     if (this.#runs.has(table)) {
       const runs = await this.#spill(table)
       await runs.written()
-      const databases = {
-        root: this.#root,
-        checkpoints: this.#checkpoints,
-        journal: this.#journal,
-        db: this.#rows.get(table)!,
-      }
-      await loadTable(databases, { table, checkpoint }, runs)
+      await loadTable(this.#root, this.#stored.get(table)!.writer, { table, checkpoint }, runs)
       await this.recover(table)
       table.written({ isCleared: true, floor: '', values: new Map() })
     }
@@ -229,7 +290,7 @@ export class StateDir {
         ({ key, value }) => !idsInUse.has(key) && !isAlive(value),
       )
       const id = ended?.key ?? newId
-      void this.#processes.put(id, { pid: process.pid, threadId })
+      void this.#processes.put(id, { pid: process.pid, threadId, formatVersion: FORMAT_VERSION })
       idsInUse.add(id)
       this.#claimedProcessIds.push(id)
       return id

@@ -1,15 +1,5 @@
 import { assert, retainable, SortedMap } from '@ottla/base'
-import {
-  type Database,
-  deleteRowsBefore,
-  lastIdBefore,
-  type Row,
-  readRow,
-  readRows,
-  TIME_SIZE,
-  type Value,
-  writeRow,
-} from './stored-rows.ts'
+import { type Database, lastIdBefore, type Row, readRow, readRows, TIME_SIZE, type Value } from './stored-rows.ts'
 
 /** The changelog position up to which a table is complete. */
 export interface Checkpoint {
@@ -88,6 +78,7 @@ export class StateTable {
   clear(): void {
     this.#changes = new SortedMap()
     this.#isCleared = true
+    this.#floor = ''
   }
 
   /** Deletes all keys before `id`, which must be short enough to be stored unhashed. */
@@ -136,14 +127,6 @@ export class StateTable {
     this.#changes = new SortedMap()
     this.changedBytes = 0
     return changes.entries()
-  }
-
-  /** Called inside a transaction of the directory. */
-  write({ isCleared, floor, values }: TableChanges): void {
-    if (isCleared) this.#db.clearSync()
-    else if (floor !== '') deleteRowsBefore(this.#db, floor)
-    // Sorted writes improve LMDB's page fill and locality.
-    for (const id of [...values.keys()].sort()) writeRow(this.#db, id, values.get(id)!)
   }
 
   /** Drops buffered changes that are now persisted or superseded. */

@@ -1,16 +1,17 @@
 // The LMDB encoding of table rows.
 import { createHash } from 'node:crypto'
 
-/** The subset of LMDB that tables use, declared here so that the types compile without the lmdb package. */
+export interface StoredRow {
+  readonly key: Buffer
+  readonly value: Buffer
+}
+
+/** The encoded rows of a table. Declared here, so that the types compile without the lmdb package. */
 export interface Database {
   get(key: Buffer): Buffer | undefined
-  getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
-  getKeys(
-    range: { end: Buffer } | { start: Buffer; inclusiveEnd: true; reverse: true; limit: number },
-  ): Iterable<Buffer>
-  putSync(key: Buffer, value: Buffer): unknown
-  removeSync(key: Buffer): unknown
-  clearSync(): void
+  getRange(range: { start: Buffer; end: Buffer }): Iterable<StoredRow>
+  /** Returns an upper bound for the keys up to `limit`, or undefined if there are none. */
+  lastKey(limit: Buffer): Buffer | undefined
 }
 
 export interface Value {
@@ -29,17 +30,9 @@ export const TIME_SIZE = 8
 const LENGTH_SIZE = 4
 const DIGEST_SIZE = 32
 
-/** LMDB copies each value synchronously, so one scratch buffer suffices. */
-const scratch = Buffer.allocUnsafeSlow(64 * 1024)
-
 export function readRow(db: Database, id: string): Value | null {
   const stored = db.get(storedKey(id))
   return stored === undefined ? null : decode(id, stored)
-}
-
-export function writeRow(db: Database, id: string, row: Value | null): void {
-  if (row === null) db.removeSync(storedKey(id))
-  else db.putSync(storedKey(id), encode(id, row))
 }
 
 /** Returns the rows in `[from, to)`, in the order of their keys. */
@@ -67,18 +60,10 @@ export function* readRows(db: Database, from: string, to: string): Generator<Row
 
 /** Returns an upper bound for the ids of all rows before `limit`, which must be short enough to be stored unhashed. */
 export function lastIdBefore(db: Database, limit: string): string {
-  // A reverse scan ends at the key 0x00, which lmdb excludes by default.
-  const [key] = db.getKeys({ start: Buffer.from(limit, 'latin1'), inclusiveEnd: true, reverse: true, limit: 1 })
+  const key = db.lastKey(Buffer.from(limit, 'latin1'))
   if (key === undefined) return ''
   // Digests hide the order of long keys.
   return key.length > MAX_KEY_BYTES ? limit : key.toString('latin1')
-}
-
-/** Deletes the rows before `id`, which must be short enough to be stored unhashed. */
-export function deleteRowsBefore(db: Database, id: string): void {
-  // The cursor must be closed before the rows change.
-  const keys = [...db.getKeys({ end: Buffer.from(id, 'latin1') })]
-  for (const key of keys) db.removeSync(key)
 }
 
 /** Returns a row's LMDB key as a latin1 string. */
@@ -97,13 +82,6 @@ function storedKey(id: string): Buffer {
 
 function isUnhashed(id: string): boolean {
   return id.length > 0 && id.length <= MAX_KEY_BYTES
-}
-
-function encode(id: string, row: Value): Buffer {
-  const size = storedSize(id, row)
-  const bytes = size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size)
-  writeStored(bytes, 0, id, row)
-  return bytes
 }
 
 /** Returns the size of a row's encoded value. */

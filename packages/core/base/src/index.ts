@@ -46,7 +46,7 @@ export { Heap } from './collections/heap.ts'
 export { LinkedList, type ListNode } from './collections/linked-list.ts'
 export { LruCache } from './collections/lru-cache.ts'
 export { setField } from './collections/set-field.ts'
-export { SortedMap } from './collections/sorted-map.ts'
+export { lowerBound, SortedMap } from './collections/sorted-map.ts'
 export { type Awaitable, after, recover } from './concurrency/awaitable.ts'
 export { backoffMs, coalescedMs, idleBackoffMs, MAX_IDLE_BACKOFF_MS } from './concurrency/backoff.ts'
 export {

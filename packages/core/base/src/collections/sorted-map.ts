@@ -98,7 +98,7 @@ function findChunk(chunks: readonly (readonly string[])[], key: string): number 
 }
 
 /** The index of the first key greater than or equal to `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
+export function lowerBound(keys: readonly string[], key: string): number {
   let from = 0
   for (let to = keys.length; from < to;) {
     const middle = (from + to) >> 1
