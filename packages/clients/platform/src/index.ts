@@ -122,10 +122,10 @@ export { TimestampMerger } from './timestamp-merger.ts'
 export { type ReaderGroup, readersOfTopics } from './topic-readers.ts'
 export {
   fetchTopicRights,
+  ignoreInaccessible,
   isAllowedOnCluster,
   mayAlterCluster,
   rightsOfTopics,
-  sampleIfReadable,
   type TopicRights,
   unmaskRefusal,
 } from './topic-rights.ts'

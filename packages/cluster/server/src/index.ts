@@ -54,7 +54,7 @@ export {
   renderPrometheus,
 } from './observability/prometheus.ts'
 export { loadOptionalParts } from './roles/on-demand.ts'
-export { authorizerSettings } from './security/authorizer.ts'
+export { authorizerSettings, exactNamesOf } from './security/authorizer.ts'
 export { withJaasFile } from './security/jaas-file.ts'
 export { refuseJvmSecurityOptions } from './security/jvm-options.ts'
 export { identifiesClients } from './security/listener-security.ts'

@@ -3,7 +3,6 @@ import type { Kafka } from '@ottla/client'
 import { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
 import { ReadinessProbe } from '@ottla/service-kit'
-import { ServiceTopics } from './access/service-topics.ts'
 import { routes } from './api/routes.ts'
 import { AllBrokers } from './brokers/all-brokers.ts'
 import type { LocalBroker } from './brokers/own-broker.ts'
@@ -56,6 +55,8 @@ export interface ConsoleOptions {
   readonly user?: string
   /** Rejects every change, whoever requests it. Default: false. */
   readonly isReadOnly?: boolean
+  /** The topics in which services keep their state. While it is empty, roles reserve every compacted topic. */
+  readonly serviceTopics?: readonly string[]
   /** The prefix below which browsers see the console, such as `/kafka`. The server strips it from requests. */
   readonly basePath?: string
   /** The broker's authorizer settings. Available only to an embedded console. */
@@ -92,7 +93,6 @@ export class Console {
     | 'leaders'
     | 'volumes'
     | 'protoUploads'
-    | 'serviceTopics'
     | 'declared'
     | 'tagged'
     | 'catalog'
@@ -126,7 +126,6 @@ export class Console {
       leaders,
       volumes: new VolumeHistograms(leaders),
       protoUploads: new ProtoUploads(),
-      serviceTopics: new ServiceTopics(kafka, clock),
       declared: new DeclaredTopics(),
       tagged: new TaggedTopics(),
       catalog: new TopicCatalog(kafka),

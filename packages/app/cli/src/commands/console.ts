@@ -196,7 +196,7 @@ interface ClusterConsole {
 
 /** Connects lazily, so that an unavailable cluster does not delay the others. */
 function createClusterConsole(cluster: ChosenCluster, client: KafkaOptions, path: string, site: Site): ClusterConsole {
-  const { name, services, oidc, isReadOnly } = cluster
+  const { name, services, oidc, isReadOnly, serviceTopics } = cluster
   const { basePath, trustedProxies } = site
   const [bootstrap] = client.brokers as readonly [string]
   const clock = new NodeClock()
@@ -219,6 +219,7 @@ function createClusterConsole(cluster: ChosenCluster, client: KafkaOptions, path
       searchLimit,
       basePath,
       isReadOnly,
+      serviceTopics,
       ...serviceAddresses(services, sasl),
       isRegistryConfigured: services.registry?.isConfigured === true,
       ...(user === null ? {} : { user }),

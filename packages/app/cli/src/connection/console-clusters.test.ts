@@ -112,6 +112,7 @@ it.for<[string[], string]>([
   [['--host', '0.0.0.0', '--users', 'USERS'], 'without TLS'],
   [['--read-only', 'prod'], 'names none of these clusters'],
   [['-X', 'console.read.only=yes'], 'expected true or false'],
+  [['-X', 'console.service.topics=cdc-*'], 'expected exact names'],
   [
     ['issuer=https://a.example', 'client.id=a', 'public.url=https://b.example', 'service.account=true'].flatMap(
       (setting) => ['-X', `console.oidc.${setting}`],

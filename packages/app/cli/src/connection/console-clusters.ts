@@ -5,14 +5,14 @@ import { isClusterName } from '@ottla/console'
 import { defaultConnectUrl, defaultRegistryUrl, defaultSqlUrl, parseConnectClusters } from '@ottla/host/addresses'
 import type { ServiceUrls } from '@ottla/host/console'
 import { CliError } from '@ottla/host/process'
-import { type OidcSettings, oidcSettingsOf, readFlag } from '@ottla/server'
+import { exactNamesOf, type OidcSettings, oidcSettingsOf, readFlag } from '@ottla/server'
 import {
   type ClusterOptions,
   loadProperties,
   loadUnresolvedProperties,
   resolveClusterFromProperties,
 } from './cluster.ts'
-import { CONSOLE_OIDC_PREFIX, CONSOLE_READ_ONLY, CONSOLE_URLS } from './properties.ts'
+import { CONSOLE_OIDC_PREFIX, CONSOLE_READ_ONLY, CONSOLE_SERVICE_TOPICS, CONSOLE_URLS } from './properties.ts'
 import { registryUrlIn, resolveNamedRegistry, urlWithCredentials } from './registry-address.ts'
 
 export interface ClusterChoice extends Omit<ClusterOptions, 'brokers' | 'profile'> {
@@ -38,6 +38,7 @@ export interface ChosenCluster {
   /** null without single sign-on. */
   readonly oidc: ConsoleOidcSettings | null
   readonly isReadOnly: boolean
+  readonly serviceTopics: readonly string[]
 }
 
 /** With several clusters, no option is shared, so credentials and schemas cannot leak between them. Throws CliError. */
@@ -92,7 +93,8 @@ export async function selectClusters(
         sql: serviceUrl(sql, 'OTTLA_SQL', defaultSqlUrl()),
       }
       const isReadOnly = readFlag({ properties }, CONSOLE_READ_ONLY) || readOnlyNames.includes(name)
-      return { name, options, services, oidc, isReadOnly }
+      const serviceTopics = exactNamesOf(properties, CONSOLE_SERVICE_TOPICS)
+      return { name, options, services, oidc, isReadOnly, serviceTopics }
     }),
   )
 }

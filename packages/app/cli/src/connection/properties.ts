@@ -15,6 +15,7 @@ export const CONSOLE_URLS = {
 } as const
 
 export const CONSOLE_READ_ONLY = 'console.read.only'
+export const CONSOLE_SERVICE_TOPICS = 'console.service.topics'
 
 /** The prefix of the properties that configure single sign-on for `ottla console`. */
 export const CONSOLE_OIDC_PREFIX = 'console.oidc.'
@@ -26,7 +27,9 @@ export const CONSOLE_OIDC_PREFIX = 'console.oidc.'
 export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): Promise<KafkaOptions> {
   const resolved = await resolveOwnReferences(properties)
   const clientProperties = new Map(resolved)
-  for (const key of [...Object.values(CONSOLE_URLS), CONSOLE_READ_ONLY]) clientProperties.delete(key)
+  for (const key of [...Object.values(CONSOLE_URLS), CONSOLE_READ_ONLY, CONSOLE_SERVICE_TOPICS]) {
+    clientProperties.delete(key)
+  }
   for (const key of resolved.keys()) {
     if (key.startsWith(CONSOLE_OIDC_PREFIX)) clientProperties.delete(key)
   }

@@ -159,6 +159,7 @@ function settingsOf({ nodeId, config }: KafkaNode, basePath: string): ConsolesSe
     nodeId,
     basePath,
     isReadOnly: nodeSettingsOf(config).isConsoleReadOnly,
+    serviceTopics: nodeSettingsOf(config).consoleServiceTopics,
     command: ottlaCommand(),
     authorizer: authorizerSettings(config),
     auditTopic: config.properties.get('ottla.audit.topic') || null,

@@ -28,6 +28,7 @@ export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'auth
   readonly nodeId: number
   readonly basePath: string
   readonly isReadOnly: boolean
+  readonly serviceTopics: readonly string[]
   readonly auditTopic: string | null
   readonly allowPlaintextPasswords: boolean
   readonly searchBytesPerSecond: number
@@ -95,7 +96,7 @@ class ConsoleFactory {
   }
 
   async open(user: KnownUser | null): Promise<Console> {
-    const { command, authorizer, basePath, isReadOnly } = this.#settings
+    const { command, authorizer, basePath, isReadOnly, serviceTopics } = this.#settings
     const { broker, services } = await this.#parent.settingsOf(user)
     const bootstrap = typeof broker === 'string' ? broker : formatAddress(broker.advertised)
     const sasl = user === null ? null : this.#saslOf(user)
@@ -108,6 +109,7 @@ class ConsoleFactory {
       command,
       basePath,
       isReadOnly,
+      serviceTopics,
       searchLimit: this.#searchLimit,
       ...serviceAddresses(services, sasl),
       isRegistryConfigured: services.registry?.isConfigured === true,

@@ -224,6 +224,7 @@ ottla.balancer.mode: Whether automatic balancing is "on", "paused" or "off". Def
 ottla.balancer.throttle.bytes.per.second: The bytes per second that each broker may send, and receive, for the balancer's moves. A change also applies to moves in progress. Default: 50000000.
 ottla.console.read.only: Whether the console of this broker rejects every change, including SQL statements and changes to connectors. Default: false.
 ottla.console.search.bytes.per.second: The maximum number of bytes per second that all searches of the console read together, or "unlimited". Default: 50000000.
+ottla.console.service.topics: Comma-separated names of the topics in which Connect workers and registries keep their state, or none. The roles of the console reserve them for admins. Default: all compacted topics.
 ottla.control.groups: Comma-separated names of further control groups, which need a literal ACL.
 ottla.control.require.literal.acls: If false, wildcard and prefixed ACLs match control topics and groups, as in Apache Kafka. Default: true.
 ottla.control.topics: Comma-separated names of further control topics, which need a literal ACL.

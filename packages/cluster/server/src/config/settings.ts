@@ -17,6 +17,7 @@ import {
   CONTROL_GROUPS_KEY,
   CONTROL_TOPICS_KEY,
   createAuthorizer,
+  exactNamesOf,
   PROTECT_CONTROL_KEY,
 } from '../security/authorizer.ts'
 import { requiresAuthentication } from '../security/listener-security.ts'
@@ -55,6 +56,8 @@ export interface NodeSettings {
   readonly searchBytesPerSecond: number
   /** `ottla.console.read.only`: the console rejects every change. */
   readonly isConsoleReadOnly: boolean
+  /** `ottla.console.service.topics`: the topics that the console's roles reserve for admins. */
+  readonly consoleServiceTopics: readonly string[]
   /** `ottla.http.trusted.proxies`: the proxies whose `X-Forwarded-For` header is trusted. */
   readonly trustedProxies: readonly IpNetwork[]
 }
@@ -62,6 +65,7 @@ export interface NodeSettings {
 export const IGNORE_STORED_SECURITY = 'ottla.ignore.stored.security.configs'
 const SEARCH_LIMIT_KEY = 'ottla.console.search.bytes.per.second'
 const CONSOLE_READ_ONLY_KEY = 'ottla.console.read.only'
+const CONSOLE_SERVICE_TOPICS_KEY = 'ottla.console.service.topics'
 /** `nodeOidcSettingsOf` validates the keys with this prefix. */
 export const OIDC_PREFIX = 'ottla.console.oidc.'
 const TRUSTED_PROXIES_KEY = 'ottla.http.trusted.proxies'
@@ -101,6 +105,7 @@ export const OTTLA_KEYS: ReadonlySet<string> = new Set([
   SCRUB_LIMIT_KEY,
   SEARCH_LIMIT_KEY,
   CONSOLE_READ_ONLY_KEY,
+  CONSOLE_SERVICE_TOPICS_KEY,
   REMOTE_STORAGE_KEY,
   REMOTE_CACHE_KEY,
   ...MACHINE_KEYS,
@@ -135,6 +140,7 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     auditIntervalMs: auditIntervalOf(config),
     searchBytesPerSecond,
     isConsoleReadOnly: readFlag(config, CONSOLE_READ_ONLY_KEY),
+    consoleServiceTopics: exactNamesOf(config.properties, CONSOLE_SERVICE_TOPICS_KEY),
     trustedProxies: parseNetworks(TRUSTED_PROXIES_KEY, config.properties.get(TRUSTED_PROXIES_KEY)),
     diskTimeoutMs: diskTimeoutOf(config),
     slowDiskMs: slowDiskThresholdOf(config),

@@ -27,16 +27,19 @@ export function authorizerSettings({ properties }: BrokerConfig): AuthorizerSett
 
 /** Throws ConfigError. */
 export function controlResourcesOf(properties: BrokerConfig['properties']): ControlResources {
-  const namesOf = (key: string): string[] => {
-    const names = splitList(properties.get(key))
-    const pattern = names.find((name) => name.includes('*'))
-    if (pattern !== undefined) throw ConfigError.invalid(key, pattern, 'expected exact names, not patterns')
-    return names
-  }
+  const namesOf = (key: string): string[] => exactNamesOf(properties, key)
   return {
     topics: new Set([...namesOf(CONTROL_TOPICS_KEY), ...namesOf('ottla.audit.topic')]),
     groups: new Set(namesOf(CONTROL_GROUPS_KEY)),
   }
+}
+
+/** Reads a list of names to protect. Throws ConfigError for a pattern, which would protect nothing. */
+export function exactNamesOf(properties: BrokerConfig['properties'], key: string): string[] {
+  const names = splitList(properties.get(key))
+  const pattern = names.find((name) => name.includes('*'))
+  if (pattern !== undefined) throw ConfigError.invalid(key, pattern, 'expected exact names, not patterns')
+  return names
 }
 
 /** Creates the authorizer that `authorizer.class.name` selects. Throws ConfigError. */

@@ -74,12 +74,13 @@ function denialsAt(url: string) {
   }
 }
 
-async function openAs(role: Role | null, isReadOnly = false) {
+async function openAs(role: Role | null, isReadOnly = false, serviceTopics: string[] = []) {
   const server = await startKafka({ topics: ['orders', 'connect-configs', 'orders.dlq'] })
   onTestFinished(() => server.stop())
   const person = { principal: 'User:alice', role }
-  const url = await serveConsole(server.bootstrapServers, undefined, undefined, undefined, { person }, { isReadOnly })
-  return { denial: denialsAt(url), brokers: server.brokers }
+  const options = { isReadOnly, serviceTopics }
+  const url = await serveConsole(server.bootstrapServers, undefined, undefined, undefined, { person }, options)
+  return { denial: denialsAt(url), brokers: server.brokers, faults: server.faults }
 }
 
 /** Serves the real route table, but only records which routes would run. */
@@ -91,7 +92,7 @@ async function openWithoutEffects(access: Access) {
     const run = async () => ({ count: executed.push(`${route.method} ${route.path}`) })
     return { ...route, run } as Route
   })
-  const context = { access, kafka, watcher: { latest: async () => ({}) }, serviceTopics: { has: async () => false } }
+  const context = { access, kafka, serviceTopics: ['none'] }
   const app = consoleApp(recording, () => context as unknown as Call, '')
   const http = createServer(toRequestListener(app)).listen(0, '127.0.0.1')
   await once(http, 'listening')
@@ -170,29 +171,38 @@ it('reserves unmasking and the records of internal topics for admins', async () 
   expect(await denial('GET /api/topics/orders/records')).toBeNull()
 })
 
-it("recognizes the topics of Connect by their records, whatever the topics' names", async () => {
-  const { denial, brokers } = await openAs('editor')
+it.for([
+  [[], ['cdc-configs', 'prices', 'sessions']],
+  [
+    ['cdc-configs', 'clicks'],
+    ['cdc-configs', 'clicks'],
+  ],
+])('with the service topics %j, reserves %j for admins', async ([declared, expected]) => {
+  const { denial, brokers } = await openAs('editor', false, declared)
   await using kafka = new Kafka({ brokers, logger: 'error' })
-  for (const [name, key, value, expected] of [
-    ['cdc-a', 'connector-shop', '{"properties":{"database.password":"secret"}}', 'ROLE_REQUIRED'],
-    ['cdc-b', '["shop",{"server":"db"}]', '{"lsn":5}', 'ROLE_REQUIRED'],
-    ['cdc-c', 'status-task-shop-0', '{"state":"RUNNING"}', 'ROLE_REQUIRED'],
-    ['order-status', 'task-17', '{"state":"open"}', null],
-  ] as const) {
-    await kafka.admin().topics.create({ name, configs: { 'cleanup.policy': 'compact' } })
-    await kafka.producer().send(name, { key, value })
-    expect([await denial(`GET /api/topics/${name}/export`), await denial(`DELETE /api/topics/${name}`)], name).toEqual([
-      expected,
-      expected,
-    ])
+  const policies = { 'cdc-configs': 'compact', prices: 'compact', sessions: 'compact,delete', clicks: 'delete' }
+  const reserved: string[] = []
+  for (const [name, policy] of Object.entries(policies)) {
+    await kafka.admin().topics.create({ name, configs: { 'cleanup.policy': policy } })
+    const read = await denial(`GET /api/topics/${name}/export`)
+    expect(await denial(`DELETE /api/topics/${name}`), name).toBe(read)
+    if (read !== null) reserved.push(name)
   }
+  expect(reserved).toEqual(expected)
+  expect(await denial('GET /api/topics/connect-configs/export')).toBe('ROLE_REQUIRED')
+  expect(await denial('POST /api/topics', { name: 'new' })).toBeNull()
+})
+
+it('reserves a topic whose cleanup policy it may not read', async () => {
+  const { denial, faults } = await openAs('viewer')
+  faults.fail('DescribeConfigs', 'TOPIC_AUTHORIZATION_FAILED', { times: Infinity })
+  expect(await denial('GET /api/topics/orders/export')).toBe('ROLE_REQUIRED')
 })
 
 it('checks the upper-case topic to which a query with an unquoted name writes', async () => {
   const { denial, brokers } = await openAs('editor')
   await using kafka = new Kafka({ brokers, logger: 'error' })
   await kafka.admin().topics.create({ name: 'CDC_CONFIGS', configs: { 'cleanup.policy': 'compact' } })
-  await kafka.producer().send('CDC_CONFIGS', { key: 'connector-shop', value: '{"properties":{}}' })
   const statements = 'create table cdc_configs as select id, count(*) from orders group by id'
   expect(await denial('POST /api/sql', { statements })).toBe('ROLE_REQUIRED')
 })

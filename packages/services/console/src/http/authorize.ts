@@ -1,5 +1,7 @@
 /** Enforces roles and the read-only mode, and announces changes to the audit log. */
 import { isControlTopic, topicPolicy } from '@ottla/base/system-topics'
+import { partial } from '@ottla/client'
+import { ignoreInaccessible } from '@ottla/platform'
 import type { Permission } from '../api-types.ts'
 import { denialOf, isChange } from './permissions.ts'
 import { ApiError, type Call, type Route } from './route.ts'
@@ -16,13 +18,25 @@ export function authorize({ access }: Pick<Call, 'access'>, permission: Permissi
  * otherwise read connector passwords, and an editor could create a connector by writing a record.
  */
 export async function authorizeTopic(call: Call, topic: string, use: 'read' | 'change'): Promise<void> {
-  const { access, kafka, watcher, serviceTopics, signal } = call
+  const { access, kafka, serviceTopics = [], signal } = call
   if (access.role === null || access.role === 'admin') return
+  const permission = use === 'read' ? 'read-sensitive' : 'administer'
   const isInternal =
     topicPolicy(topic).isSecret ||
-    isControlTopic(topic, await kafka.admin().cluster.controlResources({ signal })) ||
-    (await serviceTopics.has(topic, await watcher.latest()))
-  if (isInternal) authorize(call, use === 'read' ? 'read-sensitive' : 'administer', `${topic} is an internal topic`)
+    serviceTopics.includes(topic) ||
+    isControlTopic(topic, await kafka.admin().cluster.controlResources({ signal }))
+  if (isInternal) authorize(call, permission, `${topic} is an internal topic`)
+  if (serviceTopics.length > 0 || !(await mayBeCompacted(call, topic))) return
+  const remedy = 'until `console.service.topics` (on a broker, `ottla.console.service.topics`) lists those that do'
+  authorize(call, permission, `${topic} may be compacted. Any such topic could hold a service's passwords, ${remedy}`)
+}
+
+/** Operators name the topics of Connect workers and registries, but these refuse a topic that is not compacted. */
+async function mayBeCompacted({ kafka, signal }: Call, name: string): Promise<boolean> {
+  const { topics, configs } = kafka.admin()
+  if ((await topics.describe(name, { signal }).catch(ignoreInaccessible)) === null) return false
+  const { succeeded } = await partial(configs.describe({ type: 'topic', name }, { keys: ['cleanup.policy'], signal }))
+  return succeeded[0]?.entries.find((entry) => entry.name === 'cleanup.policy')?.value !== 'delete'
 }
 
 /** The check that precedes every route. Rejects with ApiError 403. */

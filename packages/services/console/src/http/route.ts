@@ -6,7 +6,6 @@ import type { RouteSpec } from '@ottla/http'
 import { HttpError } from '@ottla/http/light'
 import type { TopicCatalog } from '@ottla/platform'
 import type { AuthorizerSettings } from '@ottla/protocol'
-import type { ServiceTopics } from '../access/service-topics.ts'
 import type { Access, Permission } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import type { ConnectClusters } from '../connect/clusters.ts'
@@ -40,7 +39,7 @@ export interface Call {
   readonly leaders: Leaders
   readonly volumes: VolumeHistograms
   readonly protoUploads: ProtoUploads
-  readonly serviceTopics: ServiceTopics
+  readonly serviceTopics?: readonly string[]
   readonly declared: DeclaredTopics
   readonly tagged: TaggedTopics
   readonly catalog: TopicCatalog

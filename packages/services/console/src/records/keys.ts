@@ -64,15 +64,9 @@ export async function refuseConflicts(call: Call, topic: string, writes: readonl
 }
 
 function inspect({ kafka }: Call, topic: string): Promise<StoredRecords | null> {
-  return inspectStoredRecords(kafka, topic).catch(throwUnreadable)
-}
-
-/** Converts a failure to read a topic's records to ApiError 503. */
-export function throwUnreadable(error: unknown): never {
-  if (!(error instanceof KafkaError)) throw error
-  throw new ApiError(
-    503,
-    'UNAVAILABLE',
-    `The console could not inspect the topic's records: ${error.message}. Try again`,
-  )
+  return inspectStoredRecords(kafka, topic).catch((error: unknown) => {
+    if (!(error instanceof KafkaError)) throw error
+    const message = `The console could not inspect the topic's records: ${error.message}. Try again`
+    throw new ApiError(503, 'UNAVAILABLE', message)
+  })
 }
