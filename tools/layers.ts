@@ -103,6 +103,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     imports: below('base', 'protocol', 'client', 'schema'),
     tests: below('testing'),
     entryPoints: [
+      '/access-names',
       '/copy-check',
       '/erasure',
       '/hosted-topic',

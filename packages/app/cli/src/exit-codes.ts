@@ -14,6 +14,10 @@ const EXIT_CODES: readonly [RegExp, number][] = [
   [/^NETWORK_EXCEPTION$/, 7],
 ]
 
+export function throwUsageError(message: string): never {
+  throw new CliError(message, { exitCode: 2 })
+}
+
 /** Call after printing a result, so that a script cannot take a part for the whole. */
 export function throwIfIncomplete(reasons: readonly string[], exitCode = 1): void {
   if (reasons.length === 0) return

@@ -94,6 +94,7 @@ it.each([
   ['topics:\n  a:\n  a:\n', ':3: a is defined twice'],
   ['topics:\n  a: { configs: { retention.ms: 1GiB } }\n', ':2: retention.ms: invalid duration "1GiB"'],
   ['acls:\n  - { user: a, allow: [raed], topic: t }\n', ':2: allow cannot be "raed". Did you mean read?'],
+  ['acls:\n  - { user: a, deny: [read], topic: ord* }\n', ':2: "ord*" would match no topic'],
   ['schemas:\n  s: { file: no.avsc }\n', ':2: cannot read no.avsc'],
   ['connectors:\n  c:\n    password: ${env:NO_SUCH}\n', ':3: environment variable NO_SUCH is not set'],
 ])('rejects %j before it connects', async (text, message) => {

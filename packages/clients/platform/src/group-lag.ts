@@ -1,5 +1,4 @@
 /** Separates the lag that is known from the lag that is not, for the console and the CLI. */
-import { topicPolicy } from '@ottla/base/system-topics'
 import { type Admin, type AdminCallOptions, KafkaError, type PartitionLag } from '@ottla/client'
 
 type Groups = Admin['groups']
@@ -37,7 +36,7 @@ export async function measureLag(
     const result = byPartition.get(row)
     if (result === undefined || result instanceof KafkaError) {
       const { topic, partition, committed, member } = row
-      const unknown = { start: null, end: null, lag: null, lagMs: null }
+      const unknown = { start: null, end: null, lag: null, lagMs: null, isOutOfRange: false }
       const error = result?.message ?? 'its leader is unavailable'
       return { topic, partition, committed: committed?.offset ?? null, ...unknown, member, error }
     }
@@ -48,14 +47,11 @@ export async function measureLag(
 }
 
 /** Completes a sentence about a group with a committed offset outside the log. null if it has none. */
-export function describeOutOfRange(partitions: readonly MeasuredLag[]): string | null {
-  const found = partitions.flatMap(({ topic, partition, committed, start, end, member }) => {
-    if (committed === null || start === null || end === null) return []
+export function describeOutOfRange(partitions: readonly Omit<MeasuredLag, 'error'>[]): string | null {
+  const found = partitions.flatMap(({ topic, partition, committed, start, end, isOutOfRange }) => {
+    if (!isOutOfRange || committed === null || start === null || end === null) return []
     if (committed > end) return `has committed offset ${committed} in ${topic}-${partition}, which ends at ${end}`
     const missed = start - committed
-    // A running consumer may not have committed past a transaction's marker. Streams deletes what it has just
-    // committed, which can happen between the two measurements.
-    if (missed <= (member === null ? 0 : 1) || topicPolicy(topic).owner === 'Streams') return []
     return `has missed up to ${missed} deleted ${missed === 1 ? 'record' : 'records'} of ${topic}-${partition}`
   })
   if (found.length === 0) return null

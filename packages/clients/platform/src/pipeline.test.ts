@@ -40,6 +40,27 @@ test('reports the delay and the problem of each sink, and no delay behind a fail
   ])
 })
 
+test('reports a committed offset outside the log, instead of no delay', async () => {
+  await using cluster = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
+  await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })
+  const { groups, topics } = kafka.admin()
+  const partition = { topic: 'orders', partition: 0 }
+  await kafka.producer().sendBatch('orders', [{ value: 'a' }, { value: 'b' }, { value: 'c' }])
+  await groups.commit('connect-ahead', { ...partition, offset: 50 })
+  await groups.commit('connect-late', { ...partition, offset: 1 })
+  expect(await groups.lag('connect-ahead', { time: true })).toMatchObject([{ lag: 3, lagMs: null, isOutOfRange: true }])
+  expect(await groups.lag('connect-late')).toMatchObject([{ lag: 2, isOutOfRange: false }])
+  await topics.deleteRecords([{ ...partition, offset: 3 }])
+  expect(await groups.lag('connect-late')).toMatchObject([{ lag: 0, isOutOfRange: true }])
+  const sink = connector('sink', { topics: 'orders' })
+  const connectors = { shop: connector('source', {}), ahead: sink, late: sink }
+  expect(await describePipeline(kafka, 'shop', ['orders'], connectors)).toMatchObject([
+    { problem: null },
+    { problem: 'it has committed offset 50 in orders-0, which ends at 3', delayMs: null },
+    { problem: 'it has missed up to 2 deleted records of orders-0', delayMs: null },
+  ])
+})
+
 test('follows the tables that a capture describes, and reports the readers of one that it has given up', async () => {
   await using cluster = await startKafka({ topics: ['orders', 'items'] })
   await using kafka = new Kafka({ brokers: cluster.brokers, logger: 'error' })

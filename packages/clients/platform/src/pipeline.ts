@@ -6,6 +6,7 @@ import type { ConnectResponses } from '@ottla/client/connect-rest'
 import * as v from 'valibot'
 import { type Application, type Applications, findApplications, readersOf } from './applications/applications.ts'
 import { describeInexact, memberHosts, unlessUnreadable } from './applications/manifest.ts'
+import { describeOutOfRange } from './group-lag.ts'
 import { TopicStore } from './store/topic-store.ts'
 import { readTableDescriptors } from './table-descriptors.ts'
 
@@ -53,26 +54,26 @@ export async function describePipeline(
   connectors: ConnectResponses['expanded'],
 ): Promise<PipelinePart[]> {
   const applications = await findApplications(kafka)
-  const problem = connectorProblem(connectors[source]!)
-  const delayMs = problem === null ? 0 : null
+  const sourceProblem = connectorProblem(connectors[source]!)
+  const delayMs = sourceProblem === null ? 0 : null
   const described = await readTableDescriptors(kafka)
   const descriptors = [...(described ?? [])]
   const tables = descriptors.flatMap(([topic, { connector }]) => (connector === source ? topic : []))
   const outputs = tables.length > 0 ? tables : topics
-  const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem, delayMs }]
+  const parts: PipelinePart[] = [{ name: source, type: 'source', inputs: [], outputs, problem: sourceProblem, delayMs }]
   const commands = await readSqlCommands(kafka)
   const logged = commands && findEndedQueries(commands, applications)
   const paused = findPausedQueries(commands)
   const ended = logged ?? []
   const { reached, readers } = await follow(kafka, [...outputs, ...topics], applications, ended)
   for (const { id, manifest, inexact } of readers) {
+    const problem = inexact === null ? await stopReasonOf(kafka, id, paused) : describeInexact(id, inexact)
     parts.push({
       name: id,
       type: isSqlGroup(id) ? 'query' : 'application',
       inputs: manifest.inputs.map(({ topic }) => topic).filter((topic) => reached.has(topic)),
       outputs: manifest.outputs,
-      problem: inexact === null ? await stopReasonOf(kafka, id, paused) : describeInexact(id, inexact),
-      delayMs: await timeLagOf(kafka, id),
+      ...(await progressOf(kafka, id, problem)),
     })
   }
   for (const { id, topics: read } of applications.undeclared) {
@@ -85,8 +86,14 @@ export async function describePipeline(
     const { config } = connector.info
     const inputs = connector.status.type === 'sink' ? [...reached].filter(subscriptionOf(config)) : []
     if (inputs.length === 0) continue
-    const lagMs = await timeLagOf(kafka, config['consumer.override.group.id'] ?? `connect-${name}`)
-    parts.push({ name, type: 'sink', inputs, outputs: [], problem: connectorProblem(connector), delayMs: lagMs })
+    const groupId = config['consumer.override.group.id'] ?? `connect-${name}`
+    parts.push({
+      name,
+      type: 'sink',
+      inputs,
+      outputs: [],
+      ...(await progressOf(kafka, groupId, connectorProblem(connector))),
+    })
   }
   const abandoned = topics.filter((topic) => tables.length > 0 && !descriptors.some(([name]) => name === topic))
   const staleReasons = new Map(abandoned.map((topic) => [topic, `${source} no longer captures topic ${topic}`]))
@@ -230,13 +237,21 @@ function subscriptionOf(config: Connector['info']['config']): (topic: string) =>
   return (topic) => config['topics']?.split(',').some((name) => name.trim() === topic) === true
 }
 
-async function timeLagOf(kafka: Kafka, groupId: string): Promise<number | null> {
+/** A `problem` that is already known takes precedence over one with the group's offsets. */
+async function progressOf(
+  kafka: Kafka,
+  groupId: string,
+  problem: string | null,
+): Promise<Pick<PipelinePart, 'problem' | 'delayMs'>> {
+  const unknown = { problem, delayMs: null }
   try {
     const lags = await kafka.admin().groups.lag(groupId, { time: true })
-    if (lags.length === 0 || lags.some(({ lagMs }) => lagMs === null)) return null
-    return lags.reduce((longest, { lagMs }) => Math.max(longest, lagMs!), 0)
+    const outOfRange = describeOutOfRange(lags)
+    if (outOfRange !== null) return { problem: problem ?? `it ${outOfRange.replace(/\.$/, '')}`, delayMs: null }
+    if (lags.length === 0 || lags.some(({ lagMs }) => lagMs === null)) return unknown
+    return { problem, delayMs: lags.reduce((longest, { lagMs }) => Math.max(longest, lagMs!), 0) }
   } catch (error) {
-    if (error instanceof KafkaError) return null
+    if (error instanceof KafkaError) return unknown
     throw error
   }
 }

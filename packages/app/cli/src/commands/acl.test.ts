@@ -1,3 +1,4 @@
+import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { afterAll, expect, it, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
@@ -40,9 +41,38 @@ it('adds, shows and deletes ACLs', async () => {
 it.each([
   [['read'], 'Add --topic, --group, --transactional-id or --cluster.'],
   [['write', '--group', 'a'], 'invalid operation "write" for --group. Valid operations: read, delete, describe'],
-  [['read', '--topic', 'a', '--deny', '--host', 'example.com'], '--host example.com would match no client.'],
+  [['read', '--topic', 'a', '--deny', '--host', 'example.com'], 'host example.com would match no client.'],
+  [['read', '--topic', 'ord*', '--deny'], '"ord*" would match no topic'],
+  [['read', '--group', '*', '--prefix', '--deny'], 'the prefix "*"'],
+  [['read', '--topic', 'a', '--user', 'User:bob'], 'Did you mean "bob"?'],
 ])('rejects %j', async (args, text) => {
   const { code, err } = await run('acl', 'add', '--user', 'carol', ...args)
   expect(code).toBe(2)
   expect(err).toContain(text)
+})
+
+it('refuses new names that match nothing, but removes existing ones', async () => {
+  await using server = await startKafka({
+    config: {
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'super.users': 'User:ANONYMOUS',
+    },
+  })
+  vi.stubEnv('OTTLA_BROKERS', server.bootstrapServers)
+  for (const command of [
+    'quota set --user User:bob produce=1MB',
+    'user create User:bob --generate',
+    `kafka acls --bootstrap-server ${server.bootstrapServers} --add --deny-principal User:bob --topic ord*`,
+    `kafka configs --bootstrap-server ${server.bootstrapServers} --alter --user User:bob --add-config producer_byte_rate=1`,
+  ]) {
+    expect((await run(...command.split(' '))).err, command).toMatch(/Did you mean "bob"|would match no topic/)
+  }
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const { acls, quotas } = kafka.admin()
+  expect([await acls.list(), await quotas.list()]).toEqual([[], []])
+  await acls.create({ principal: 'User:User:bob', resource: 'topic', name: 'ord*', operation: 'read' })
+  await quotas.set({ user: 'User:bob' }, { producer_byte_rate: 1 })
+  await output('acl', 'delete', 'read', '--user', 'User:bob', '--topic', 'ord*')
+  await output('quota', 'unset', '--user', 'User:bob', 'produce')
+  await expect.poll(async () => [await acls.list(), await quotas.list()]).toEqual([[], []])
 })

@@ -1,11 +1,12 @@
 /** `ottla acl`: lists, adds and deletes ACLs. */
 
-import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkAcl } from '@ottla/platform/access-names'
 import { ACL_OPERATIONS, formatAcl } from '@ottla/project/acls'
 import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
+import { throwUsageError } from '../exit-codes.ts'
 import { YES_IS_ACCEPTED } from '../output/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printRows } from '../output/print.ts'
 
@@ -60,7 +61,7 @@ Examples:
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
       const requested = aclsOf(operations, options)
-      checkHost(options.host!)
+      for (const acl of requested) checkAcl(acl, throwUsageError)
       const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(requested))
       for (const acl of added) print(`added: ${formatAcl(acl)}\n`)
     })
@@ -114,13 +115,6 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
       host: options.host!,
     })),
   )
-}
-
-/** Brokers store an ACL with a host name, but it matches no client, so it would deny nothing. */
-function checkHost(host: string): void {
-  if (host === '*' || parseIpNetwork(host) !== null) return
-  const advice = 'Specify an IP address, or a network such as 10.0.0.0/8.'
-  throw new CliError(`--host ${host} would match no client. ${advice}`, { exitCode: 2 })
 }
 
 function parseOperation(resource: Resource, text: string): Operation {

@@ -4,8 +4,10 @@ import { parseSize } from '@ottla/base'
 import { similarNames } from '@ottla/base/similar'
 import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkUserName } from '@ottla/platform/access-names'
 import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
+import { throwUsageError } from '../exit-codes.ts'
 import { parseKeyValues } from '../input/key-values.ts'
 import { YES_IS_ACCEPTED } from '../output/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printRows } from '../output/print.ts'
@@ -54,6 +56,7 @@ Examples:
   withEntityOptions(command.command('set').description('sets quotas'))
     .argument('<limit=value...>', 'for example produce=5MB')
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
+      if (options.user !== undefined) checkUserName(options.user, throwUsageError)
       const values = Array.from(
         parseKeyValues('', limits),
         ([name, text]) => [parseQuotaKey(name), parseQuotaValue(name, text)] as const,

@@ -2,8 +2,10 @@
 import { randomBytes } from 'node:crypto'
 import type { Kafka, ScramCredential } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkUserName } from '@ottla/platform/access-names'
 import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
+import { throwUsageError } from '../exit-codes.ts'
 import { readText } from '../input/text-file.ts'
 import { confirm } from '../output/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../output/print.ts'
@@ -65,6 +67,7 @@ async function create(
   name: string,
   options: PasswordOptions & Partial<Pick<ScramCredential, 'mechanism'>>,
 ): Promise<void> {
+  checkUserName(name, throwUsageError)
   await withKafka(options, async (kafka) => {
     const { users } = kafka.admin()
     if ((await users.list()).some((existing) => existing.name === name)) {

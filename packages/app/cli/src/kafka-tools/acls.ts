@@ -3,6 +3,8 @@
 import { pushAll } from '@ottla/base/arrays'
 import type { Acl, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkAcl } from '@ottla/platform/access-names'
+import { throwUsageError } from '../exit-codes.ts'
 import { confirm } from '../output/confirm.ts'
 import { pluralize, printNote } from '../output/print.ts'
 import { type AclEntry, checkCombinations, entriesOf, type ResourceFilter, resourcesOf } from './acl-options.ts'
@@ -52,6 +54,7 @@ async function add(kafka: Kafka, resources: readonly ResourceFilter[], options: 
     if (entries.length === 0) printNote(`The chosen role grants nothing on the ${resource} ${name}.`)
     return entries.map((entry) => ({ resource, name, pattern, ...entry }))
   })
+  for (const acl of requested) checkAcl(acl, throwUsageError)
   const existing = new Set((await kafka.admin().acls.list()).map(formatAcl))
   for (const text of requested.map(formatAcl)) {
     if (existing.has(text)) printLine(`Acl ${text} already exists.`)

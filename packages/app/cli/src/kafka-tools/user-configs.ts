@@ -1,6 +1,8 @@
 /** The part of `kafka-configs` for users, clients and addresses: quotas and SCRAM passwords. */
 import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { checkUserName } from '@ottla/platform/access-names'
+import { throwUsageError } from '../exit-codes.ts'
 import { printLine } from './tool.ts'
 
 /** An `--entity-type` and `--entity-name`. The name is '' for the default entity, and null for all. */
@@ -24,6 +26,8 @@ export async function alterUser(
 ): Promise<void> {
   const { users, quotas } = kafka.admin()
   const [{ type, name }] = entities as [Entity]
+  const user = entities.find((entity) => entity.type === 'users')?.name
+  if (user && [...set].length > 0) checkUserName(user, throwUsageError)
   const passwords = [...set, ...reset.map((key) => [key, null] as const)].filter(([key]) =>
     SCRAM_MECHANISM_PATTERN.test(key),
   )

@@ -1,5 +1,5 @@
-import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
+import { checkAcl } from '@ottla/platform/access-names'
 import { ACL_OPERATIONS } from '../acl-words.ts'
 import type { Entry } from './entry.ts'
 
@@ -16,9 +16,6 @@ export function parseAcls(rule: Entry): DeclaredAcl[] {
   const fields = rule.fields(['user', 'allow', 'deny', ...RESOURCE_KEYS, 'prefix', 'host'])
   const user = fields.user?.string() ?? rule.fail('an ACL requires a user')
   const host = fields.host?.string() ?? '*'
-  if (host !== '*' && parseIpNetwork(host) === null) {
-    fields.host!.fail(`the host ${host} would match no client. Specify an IP address, or a network such as 10.0.0.0/8`)
-  }
   const isPrefix = fields.prefix?.oneOf(['true', 'false']) === 'true'
   if (isPrefix && fields.cluster !== undefined) fields.prefix!.fail('a cluster ACL cannot be prefixed')
   const resources = RESOURCE_KEYS.flatMap((key) =>
@@ -37,10 +34,12 @@ export function parseAcls(rule: Entry): DeclaredAcl[] {
     host,
     pattern: isPrefix ? 'prefixed' : 'literal',
   } as const
-  return resources.flatMap(({ resource, name }) =>
+  const declared = resources.flatMap(({ resource, name }) =>
     operations.map(({ permission, item }) => ({
       location: rule.location,
       acl: { ...common, resource, name, permission, operation: item.oneOf(ACL_OPERATIONS[resource]) },
     })),
   )
+  for (const { acl } of declared) checkAcl(acl, (message) => rule.fail(message))
+  return declared
 }

@@ -1,5 +1,7 @@
 /** Computes consumer group lag, in records and in time. */
+
 import { type LruCache, ZERO_UUID } from '@ottla/base'
+import { topicPolicy } from '@ottla/base/system-topics'
 import {
   type BatchLimits,
   batchBaseTimestamp,
@@ -37,10 +39,12 @@ export interface PartitionLag extends TopicPartition {
   /** The high watermark, as in Kafka's tools. Records that an open transaction holds back therefore count as lag. */
   readonly end: number
   /**
-   * The number of records after the committed offset. If `committed` is null, the lag is unknown, and this is its upper
-   * bound: all records of the partition.
+   * The number of records after the committed offset. If `committed` is null or beyond `end`, the lag is unknown, and
+   * this is its upper bound: all records of the partition.
    */
   readonly lag: number
+  /** True if `committed` is beyond `end`, or if records were deleted before the group had read them. */
+  readonly isOutOfRange: boolean
   /**
    * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request
    * it, if the lag is unknown, if the user may not read the topic, or if the record's timestamp is missing or more than
@@ -146,7 +150,7 @@ export async function fetchLags(
       const error = starts.failed.get(name) ?? ends.failed.get(name)
       if (error !== undefined) return error
       const lag = lagOf(row, startOf.get(name)!, endOf.get(name)!)
-      if (!time) return lag
+      if (!time || (lag.committed ?? 0) > lag.end) return lag
       if (lag.lag === 0) return { ...lag, lagMs: 0 }
       // The consumer may have started at the end, or may never commit this partition.
       if (lag.committed === null) return lag
@@ -174,12 +178,17 @@ export interface GroupPartition extends TopicPartition {
 }
 
 function lagOf({ topic, partition, committed, member }: GroupPartition, start: number, end: number): PartitionLag {
+  const offset = committed?.offset ?? start
+  // A running consumer may not have committed past a transaction's marker. Streams deletes what it has just
+  // committed, which can happen between the two measurements.
+  const hasMissed = start - offset > (member === null ? 0 : 1) && topicPolicy(topic).owner !== 'Streams'
+  const isOutOfRange = offset > end || hasMissed
   // Records before the start are deleted, so they do not count.
-  const next = Math.max(committed?.offset ?? start, start)
+  const next = offset > end ? start : Math.max(offset, start)
   // Excludes records that a share group has completed past its start offset. These are usually the earliest.
   const unfinished = committed !== null && 'unfinished' in committed ? committed.unfinished : null
   const lag = Math.max(0, Math.min(end - next, unfinished ?? Infinity))
-  return { topic, partition, committed: committed?.offset ?? null, start, end, lag, lagMs: null, member }
+  return { topic, partition, committed: committed?.offset ?? null, start, end, lag, isOutOfRange, lagMs: null, member }
 }
 
 /**

@@ -1,14 +1,14 @@
 /** Routes for users and ACLs. */
 
-import { parseIpNetwork } from '@ottla/base'
 import { type Acl, KafkaError } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
+import { checkAcl, checkUserName } from '@ottla/platform/access-names'
 import * as v from 'valibot'
 import { AclBody, formatAcl } from '../access/acl.ts'
 import { type AccessRequest, explainAccess } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
 import type { AccessResponse, AclList, TopicAccess, UserList } from '../api-types.ts'
-import { ApiError, type Call, type Route } from '../http/route.ts'
+import { ApiError, type Call, type Route, throwInvalid } from '../http/route.ts'
 import { completeChange } from './topics.ts'
 
 const NewAcls = jsonObject({ acls: v.array(AclBody) })
@@ -33,18 +33,7 @@ export const accessRoutes: readonly Route[] = [
     body: NewAcls,
     run: async (call) => {
       const { acls } = validateInput(NewAcls, call.body)
-      // Brokers store an ACL with a host name, but it matches no client. So it would deny nothing.
-      const named = acls.find(({ host }) => host !== '*' && parseIpNetwork(host) === null)
-      if (named !== undefined) {
-        const advice = 'Use an IP address, or a network such as 10.0.0.0/8'
-        throw new ApiError(400, 'INVALID_REQUEST', `the host ${named.host} would match no client. ${advice}`)
-      }
-      for (const { principal } of acls) checkUserName(principal.slice(principal.indexOf(':') + 1))
-      const odd = acls.find(({ resource, name }) => resource === 'topic' && !/^(?:\*|[\w.-]+)$/.test(name))
-      if (odd !== undefined) {
-        const advice = 'Name one topic, or match the start of its name as a prefix, without *'
-        throw new ApiError(400, 'INVALID_REQUEST', `"${odd.name}" would match no topic. ${advice}`)
-      }
+      for (const acl of acls) checkAcl(acl, throwInvalid)
       await call.kafka.admin().acls.create(acls)
       return await completeChange(call, 'permissions added', { acls: acls.map(formatAcl).join(', ') })
     },
@@ -114,7 +103,7 @@ export const accessRoutes: readonly Route[] = [
       const { users } = call.kafka.admin()
       const old = (await users.list()).find((user) => user.name === name)?.credentials ?? []
       if (exists === false && old.length > 0) throw new ApiError(409, 'ALREADY_EXISTS', `user "${name}" already exists`)
-      if (old.length === 0) checkUserName(name)
+      if (old.length === 0) checkUserName(name, throwInvalid)
       if (exists && old.length === 0) throw new ApiError(404, 'RESOURCE_NOT_FOUND', `user "${name}" does not exist`)
       // Clients choose the mechanism, so the old password must not stay valid for one of them.
       const mechanisms = new Set([...old.map(({ mechanism }) => mechanism), 'scram-sha-512' as const])
@@ -139,15 +128,6 @@ export const accessRoutes: readonly Route[] = [
   },
 ]
 
-/** Brokers accept these names, but they are slips of the hand that match no client, or that no URL can name. */
-export function checkUserName(name: string): void {
-  const intended = name.trim().replace(/^User:/, '')
-  if (intended !== name) {
-    throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}". Did you mean "${intended}"?`)
-  }
-  if (/^\.\.?$/.test(name)) throw new ApiError(400, 'INVALID_REQUEST', `invalid user name "${name}"`)
-}
-
 /** null if the cluster has no authorizer, so that everybody may do everything. */
 async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promise<Acl[] | null> {
   try {
@@ -161,7 +141,7 @@ async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Prom
 async function checkAccess(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = validateInput(AclBody, Object.fromEntries(query))
-  checkUserName(principal.slice(principal.indexOf(':') + 1))
+  checkUserName(principal.slice(principal.indexOf(':') + 1), throwInvalid)
   const accessRequest: AccessRequest = { principal, operation, resource, name, host: query.get('host') }
   const acls = await listAcls(call)
   const knowsSuperUsers = authorizer !== null

@@ -1,11 +1,11 @@
 /** The routes for client quotas (KIP-546). */
 import { isDeepStrictEqual } from 'node:util'
 import { jsonObject, validateInput } from '@ottla/http'
+import { checkUserName } from '@ottla/platform/access-names'
 import * as v from 'valibot'
-import type { Call, Preview, Route } from '../http/route.ts'
+import { type Call, type Preview, type Route, throwInvalid } from '../http/route.ts'
 import type { QuotaList } from '../operation-types.ts'
 import { POLL_OPTIONS } from '../watch/snapshot.ts'
-import { checkUserName } from './access.ts'
 import { completeChange } from './topics.ts'
 
 const ENTITY_TYPES = ['user', 'client-id', 'ip'] as const
@@ -53,7 +53,7 @@ export const quotaRoutes: readonly Route[] = [
 function parseChange(body: unknown): v.InferOutput<typeof QuotaChange> {
   const change = validateInput(QuotaChange, body)
   const { user } = change.entity
-  if (change.value !== null && typeof user === 'string') checkUserName(user)
+  if (change.value !== null && typeof user === 'string') checkUserName(user, throwInvalid)
   return change
 }
 

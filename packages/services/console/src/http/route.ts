@@ -121,6 +121,10 @@ export class ApiError extends HttpError {
   }
 }
 
+export function throwInvalid(message: string): never {
+  throw new ApiError(400, 'INVALID_REQUEST', message)
+}
+
 /** A rejected SQL statement. */
 export class StatementError extends ApiError {
   /** The character offset in the submitted statements, if it is known. */

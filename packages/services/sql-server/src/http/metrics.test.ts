@@ -27,3 +27,14 @@ it('exports the losses, lag and state of each query to users who may describe th
   await sql.execute('terminate all')
   expect(await text()).toBe('')
 }, 60_000)
+
+it('reports no lag for a query whose unread records were deleted', async () => {
+  const { sql, kafka } = await setUp()
+  const text = async (): Promise<string> => await (await fetch(`${sql.url}/metrics`)).text()
+  await sql.execute(`${ORDERS.replace('= 4', '= 1')} ${inserts('a')} create stream copy as select * from orders`)
+  await sql.caughtUp()
+  await sql.execute(`pause all; ${inserts('b', 'c', 'd')}`)
+  expect(await text()).toContain('ottla_sql_query_lag_records{')
+  await kafka.admin().topics.deleteRecords([{ topic: 'orders', partition: 0, offset: 4 }])
+  expect(await text()).not.toContain('ottla_sql_query_lag_records{')
+}, 60_000)

@@ -27,6 +27,7 @@ export async function fetchLags(queries: readonly PersistentQuery[], kafka: Kafk
   await forEachConcurrently(queries, CONCURRENT_LAG_REQUESTS, async ({ id, applicationId }) => {
     try {
       const partitions = await kafka.admin().groups.lag(applicationId, { totalTimeoutMs: LAG_TIMEOUT_MS })
+      if (partitions.some(({ isOutOfRange }) => isOutOfRange)) return
       lags.set(
         id,
         partitions.reduce((sum, { lag }) => sum + lag, 0),
