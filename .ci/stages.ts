@@ -345,6 +345,7 @@ export const stages: readonly Stage[] = [
     reads: ['docs/process/files.md'],
     covers: ['packages/services/console/'],
   }),
+  interop('console/current', 40, { covers: ['packages/services/console/app/'], isNightly: true }),
   interop('console/editor', 30, { covers: ['packages/services/console/'] }),
   interop('console/layout', 90, { requiredBy: ['packages/services/console/app/', STYLES] }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),

@@ -80,6 +80,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/single-sign-on': ['kafka', 'npm', 'npm-oidc', 'chromium'],
   'console/changes': ['npm', 'chromium'],
   'console/charts': ['npm', 'npm-datasets', 'chromium'],
+  'console/current': ['npm', 'chromium'],
   'console/editor': ['npm', 'chromium'],
   'console/layout': ['npm', 'chromium'],
   'console/sql': ['npm', 'chromium'],

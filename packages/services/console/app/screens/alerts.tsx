@@ -96,7 +96,7 @@ const ruleColumns: readonly Column<AlertRule>[] = [
 
 export function Alerts(): VNode {
   const wait = ALERT_DELAYS.find(({ id }) => id === queryParam('after')) ?? ALERT_DELAYS[0]!
-  const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`).value
+  const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`, 'often', { keepsPrevious: true })
   return (
     <>
       <div class="head">

@@ -102,7 +102,7 @@ function isNode({ id }: ClientRow): boolean {
 }
 
 export function Clients(): VNode {
-  const { data, error } = useLive<ClientList>('/api/clients').value
+  const { data, error } = useLive<ClientList>('/api/clients')
   const clients = data?.clients ?? null
   const areNodesShown = queryParam('nodes') !== ''
   const listedClients = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null

@@ -91,7 +91,7 @@ const drainColumn: Column<BrokerRow> = {
 }
 
 export function Cluster(): VNode {
-  const { data, error } = useLive<ClusterPage>('/api/cluster').value
+  const { data, error } = useLive<ClusterPage>('/api/cluster')
   return (
     <>
       <div class="head">

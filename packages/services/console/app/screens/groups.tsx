@@ -90,7 +90,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
 ]
 
 export function Groups(): VNode {
-  const { data, error } = useLive<GroupList>('/api/groups').value
+  const { data, error } = useLive<GroupList>('/api/groups')
   const groups = data?.groups ?? null
   const hasAll = overview.value.data?.hasAllGroups !== false
   const isSelected = pageFilter()

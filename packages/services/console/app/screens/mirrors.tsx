@@ -50,7 +50,7 @@ const columns = (now: number): readonly Column<MirrorPartitionRow>[] => [
 ]
 
 export function Mirrors(): VNode {
-  const { data, error } = useLive<MirrorList>('/api/mirrors').value
+  const { data, error } = useLive<MirrorList>('/api/mirrors')
   return (
     <>
       <div class="head">

@@ -139,7 +139,7 @@ const columns: readonly Column<QuotaRow>[] = [
 ]
 
 export function Quotas(): VNode {
-  const { data, error, errorCode } = useLive<QuotaList>('/api/quotas').value
+  const { data, error, errorCode } = useLive<QuotaList>('/api/quotas')
   return (
     <>
       <div class="head">

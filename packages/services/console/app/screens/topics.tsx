@@ -174,8 +174,8 @@ function seemsInternal({ name, isInternal }: TopicRow): boolean {
 }
 
 export function Topics(): VNode {
-  const { data, error } = useLive<TopicList>('/api/topics').value
-  const catalog = useLive<Catalog>('/api/catalog').value.data
+  const { data, error } = useLive<TopicList>('/api/topics')
+  const catalog = useLive<Catalog>('/api/catalog').data
   const entries = useMemo(() => new Map(catalog?.entries.map((entry) => [entry.topic, entry])), [catalog])
   const isInternalShown = queryParam('internal') !== ''
   // Memoized, because every keystroke in the filter re-renders the page.

@@ -10,7 +10,7 @@ import { SingleSignOn } from './single-sign-on.tsx'
 
 /** Replaces the requested page until the user has logged in. */
 export function Login(): VNode {
-  const { data: methods, error } = useLive<LoginMethods>('/api/login').value
+  const { data: methods, error } = useLive<LoginMethods>('/api/login')
   document.title = 'Log in · Ottla'
   return (
     <main class="login">

@@ -1,5 +1,6 @@
 /** Calls the API of the console. */
 import { type Signal, signal } from '@preact/signals'
+import { QueryClient } from '@tanstack/query-core'
 import type { ApiFailure } from '../../src/api-types.ts'
 import { withPrefix } from './cluster.ts'
 
@@ -29,8 +30,18 @@ export function errorCodeOf(error: unknown): string {
 /** True while the API requires a login. */
 export const needsLogin: Signal<boolean> = signal(false)
 
-/** Fires after each call that may have changed the cluster. */
-export const clusterChanges: EventTarget = new EventTarget()
+/** Caches responses, so that a revisited page renders immediately. A console on loopback also works offline. */
+export const queries: QueryClient = new QueryClient({
+  defaultOptions: { queries: { gcTime: 60_000, networkMode: 'always', structuralSharing: false } },
+})
+queries.mount()
+
+/** Call it after a request, even a failed one. A change can affect any page, and may have been applied in part. */
+export function refreshAfter({ method = 'GET' }: CallOptions): void {
+  if (method === 'GET') return
+  queries.removeQueries({ predicate: (query) => query.getObserversCount() === 0 })
+  void queries.invalidateQueries()
+}
 
 /** Only input keeps a session alive, so that an unattended tab is logged out although it polls. */
 let hasUnreportedInput = true
@@ -48,9 +59,7 @@ export interface CallOptions {
 }
 
 export async function callApi<T>(path: string, options: CallOptions = {}): Promise<T> {
-  const result = (await (await sendRequest(path, options)).json()) as T
-  if (options.method !== undefined && options.method !== 'GET') clusterChanges.dispatchEvent(new Event('change'))
-  return result
+  return (await (await sendRequest(path, options).finally(() => refreshAfter(options))).json()) as T
 }
 
 /** Resolves when the response headers arrive. Rejects with CallError for an error response. */

@@ -1,6 +1,6 @@
 /** Reads a streamed API response of newline-delimited JSON. */
 import type { ApiFailure } from '../../src/api-types.ts'
-import { CallError, type CallOptions, sendRequest } from './api.ts'
+import { CallError, type CallOptions, refreshAfter, sendRequest } from './api.ts'
 
 /** Rejects with CallError. Resolves if the signal aborts. */
 export async function readLines<T extends object>(
@@ -22,6 +22,8 @@ export async function readLines<T extends object>(
   } catch (error) {
     if (options.signal.aborted) return
     throw error instanceof CallError ? error : new CallError('The connection to Ottla was lost. Is it still running?')
+  } finally {
+    refreshAfter(options)
   }
 }
 

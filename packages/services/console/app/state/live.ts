@@ -1,78 +1,68 @@
-/** Polls API data while a page shows it. */
-import { type ReadonlySignal, useSignal } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
-import { CallError, callApi, clusterChanges, errorCodeOf } from './api.ts'
+/** Keeps API data current while a page shows it. */
+import { QueryObserver } from '@tanstack/query-core'
+import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
+import { timeOfDay } from '../format.ts'
+import { CallError, callApi, errorCodeOf, queries } from './api.ts'
 
 export interface Live<T> {
   /** null until the first response. Stays when a later call fails, unless the object is gone. */
   readonly data: T | null
-  /** The failure of the last call. */
+  /** The failure of the last call. It says how old `data` is. */
   readonly error: string | null
   /** The API's code for `error`. */
   readonly errorCode?: string
 }
 
-const INTERVAL_MS = 2000
-/** The maximum fraction of time spent loading, so slow responses are polled less often. */
-const MAX_DUTY_CYCLE = 0.1
-const MAX_INTERVAL_MS = 10_000
+/** A failure is a result too, because the library would forget it during the next attempt. */
+interface Loaded<T> extends Live<T> {
+  readonly loadedAt: number
+  readonly durationMs: number
+}
 
-/** Loads `path` until the returned function is called. Waits while the page is hidden. */
-export function poll<T>(path: string, update: (change: Partial<Live<T>>) => void): () => void {
-  const end = new AbortController()
-  const load = async (): Promise<void> => {
-    while (!end.signal.aborted) {
-      const begin = performance.now()
-      try {
-        update({ data: await callApi<T>(path, { signal: end.signal }), error: null, errorCode: '' })
-      } catch (error) {
-        if (end.signal.aborted) return
+/**
+ * `sparingly` is for requests that scan a topic, and `after changes` also refreshes when the tab is shown again. `never`
+ * is for a result that must stay as the user has seen it, or that is very expensive or audited.
+ */
+type Refresh = 'often' | 'sparingly' | 'after changes' | 'never'
+
+/** The pause before the next request. A slow response is requested less often. */
+function intervalOf(refresh: Refresh, durationMs: number): number | false {
+  if (refresh === 'often') return Math.max(2000, Math.min(10_000, 10 * durationMs))
+  return refresh === 'sparingly' && Math.max(5000, 10 * durationMs)
+}
+
+/** Components that observe the same path share its requests. These pause while the page is hidden. */
+export function observe<T>(path: string | null, refresh: Refresh = 'often'): QueryObserver<Loaded<T>> {
+  const queryKey = [path, refresh]
+  const queryFn = async ({ signal }: { readonly signal: AbortSignal }): Promise<Loaded<T>> => {
+    const start = Date.now()
+    const loaded = await callApi<T>(path!, { signal }).then(
+      (data) => ({ data, error: null, loadedAt: Date.now() }),
+      (error: Error) => {
         const isGone = error instanceof CallError && error.isNotFound
-        update({ error: (error as Error).message, errorCode: errorCodeOf(error), ...(isGone && { data: null }) })
-      }
-      const rest = (performance.now() - begin) / MAX_DUTY_CYCLE
-      await pause(Math.max(INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest)), end.signal)
-    }
+        const { data = null, loadedAt = 0 } = (isGone ? null : queries.getQueryData<Loaded<T>>(queryKey)) ?? {}
+        const stale = `${error.message.replace(/[^.?]$/, '$&.')} Showing data from ${timeOfDay(loadedAt)}.`
+        return { data, error: data === null ? error.message : stale, errorCode: errorCodeOf(error), loadedAt }
+      },
+    )
+    return { ...loaded, durationMs: Date.now() - start }
   }
-  void load()
-  return () => end.abort()
-}
-
-/** Ends early if the user changes something. */
-async function pause(ms: number, signal: AbortSignal): Promise<void> {
-  await new Promise<void>((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer)
-      clusterChanges.removeEventListener('change', end)
-      signal.removeEventListener('abort', end)
-      resolve()
-    }
-    const timer = setTimeout(end, ms)
-    clusterChanges.addEventListener('change', end)
-    signal.addEventListener('abort', end)
-  })
-  if (!document.hidden) return
-  await new Promise<void>((resolve) => {
-    document.addEventListener('visibilitychange', () => resolve(), { once: true, signal })
-    signal.addEventListener('abort', () => resolve(), { once: true })
+  return new QueryObserver<Loaded<T>>(queries, {
+    queryKey,
+    queryFn,
+    enabled: path !== null,
+    refetchInterval: ({ state }) => intervalOf(refresh, state.data?.durationMs ?? 0),
+    notifyOnChangeProps: ['data'],
+    ...(refresh === 'never' && { staleTime: 'static', gcTime: 0 }),
   })
 }
 
-/** Cached responses, so that a revisited page renders immediately. */
-const cache = new Map<string, unknown>()
-const MAX_CACHED = 20
-
-export function useLive<T>(path: string): ReadonlySignal<Live<T>> {
-  const live = useSignal<Live<T>>({ data: (cache.get(path) ?? null) as T | null, error: null })
-  useEffect(
-    () =>
-      poll<T>(path, (change) => {
-        live.value = { ...live.value, ...change }
-        cache.delete(path)
-        cache.set(path, live.value.data)
-        if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value!)
-      }),
-    [path],
-  )
-  return live
+/** A null `path` loads nothing. With `keepsPrevious`, the data of the previous path stays until the new one responds. */
+export function useLive<T>(path: string | null, refresh?: Refresh, options?: { keepsPrevious: true }): Live<T> {
+  const observer = useMemo(() => observe<T>(path, refresh), [path])
+  const [, render] = useState<unknown>()
+  useLayoutEffect(() => observer.subscribe(render), [observer])
+  const shown = useRef<Live<T> | null>(null)
+  shown.current = observer.getCurrentResult().data ?? (options?.keepsPrevious ? shown.current : null)
+  return shown.current ?? { data: null, error: null }
 }

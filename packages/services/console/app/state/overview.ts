@@ -2,7 +2,7 @@
 import { type Signal, signal } from '@preact/signals'
 import type { Overview, Permission } from '../../src/api-types.ts'
 import { denialOf } from '../../src/http/permissions.ts'
-import { type Live, poll } from './live.ts'
+import { type Live, observe } from './live.ts'
 import { staleReason } from './staleness.ts'
 
 export const overview: Signal<Live<Overview>> = signal<Live<Overview>>({ data: null, error: null })
@@ -13,8 +13,9 @@ const isOverdue = signal(false)
 
 export function followOverview(): void {
   let timer: ReturnType<typeof setTimeout> | undefined
-  poll<Overview>('/api/overview', (change) => {
-    overview.value = { ...overview.value, ...change }
+  observe<Overview>('/api/overview').subscribe(({ data }) => {
+    if (data === undefined) return
+    overview.value = data
     isOverdue.value = false
     clearTimeout(timer)
     timer = setTimeout(() => {

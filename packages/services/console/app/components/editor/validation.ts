@@ -12,8 +12,8 @@ export interface Validation<T> {
   readonly failure: string | null
 }
 
-/** Posts `body` whenever it or `revision` has stopped changing. A null `path` disables validation. */
-export function useValidation<T>(path: string | null, body: object, revision = ''): Validation<T> {
+/** Sends a request whenever its arguments have stopped changing: a GET without `body`, and none without `path`. */
+export function useValidation<T>(path: string | null, body: object | null, revision = ''): Validation<T> {
   const request = JSON.stringify([path, body, revision])
   const latest = useSignal<{ request: string; result: T | null; failure: string | null } | null>(null)
   useEffect(() => {
@@ -21,8 +21,8 @@ export function useValidation<T>(path: string | null, body: object, revision = '
     const superseded = new AbortController()
     const validate = async (): Promise<void> => {
       try {
-        // `call` would treat the POST as a change, and reload the page's data.
-        const response = await sendRequest(path, { method: 'POST', body, signal: superseded.signal })
+        // `callApi` would treat the POST as a change, and reload the page's data.
+        const response = await sendRequest(path, { ...(body && { method: 'POST', body }), signal: superseded.signal })
         latest.value = { request, result: (await response.json()) as T, failure: null }
       } catch (error) {
         if (!superseded.signal.aborted) latest.value = { request, result: null, failure: (error as Error).message }

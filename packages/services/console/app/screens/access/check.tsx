@@ -77,7 +77,7 @@ interface AccessRequest {
 function AccessVerdict({ request, host }: { readonly request: AccessRequest; readonly host: string }): VNode {
   const { user, operation, resource, name } = request
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name, host: host || '*' })
-  const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
+  const { data, error, errorCode } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`)
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
   if (data === null) return <Loading />
   const rule = {

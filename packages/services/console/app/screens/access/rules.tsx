@@ -47,7 +47,7 @@ function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
 const keyOf = (acl: AclRow): string => Object.values(acl).join(' ')
 
 export function AclsPage(): VNode {
-  const { data, error, errorCode } = useLive<AclList>('/api/acls').value
+  const { data, error, errorCode } = useLive<AclList>('/api/acls')
   const acls = data?.acls ?? null
   const isSelected = pageFilter()
   const matching = acls?.filter((acl) => isSelected(describeAcl(acl))) ?? null

@@ -69,7 +69,7 @@ function PasswordField(): VNode {
 }
 
 export function Users(): VNode {
-  const { data, error, errorCode } = useLive<UserList>('/api/users').value
+  const { data, error, errorCode } = useLive<UserList>('/api/users')
   const add = (fields: FormData): Promise<void> => setPassword(fields.get('name') as string, fields, false)
   const isSelected = pageFilter()
   const users = data?.users.filter(({ name }) => isSelected(name)) ?? null

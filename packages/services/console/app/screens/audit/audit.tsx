@@ -59,7 +59,7 @@ const RESULT_TABS = [
 const TAB_BY_RESULT: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
 
 export function Audit(): VNode {
-  const { data, error, errorCode } = useLive<AuditList>('/api/audit').value
+  const { data, error, errorCode } = useLive<AuditList>('/api/audit')
   const isRefused = errorCode === 'CLUSTER_AUTHORIZATION_FAILED'
   return (
     <>

@@ -28,7 +28,7 @@ export function Charts(): VNode {
       queryParam(parameter) === '' ? [] : [[parameter, queryParam(parameter)]],
     ),
   )
-  const { data, error } = useLive<ChartsData>(`/api/charts?${parameters.toString()}`).value
+  const { data, error } = useLive<ChartsData>(`/api/charts?${parameters.toString()}`, 'often', { keepsPrevious: true })
   return (
     <>
       <div class="head">

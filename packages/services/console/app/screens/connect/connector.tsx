@@ -126,7 +126,7 @@ interface FrameProps {
 
 function ConnectorFrame({ name, children }: FrameProps): VNode {
   const path = `/connectors/${encodeURIComponent(name)}`
-  const { data, error, errorCode } = useLive<ConnectorPage>(`/api${path}`).value
+  const { data, error, errorCode } = useLive<ConnectorPage>(`/api${path}`)
   return (
     <>
       <div class="head">

@@ -36,7 +36,7 @@ export function CreateConnector(): VNode {
 }
 
 function PluginList(): VNode {
-  const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds').value
+  const { data, error, errorCode } = useLive<ConnectorKinds>('/api/connector-kinds')
   const isSelected = pageFilter()
   const shown = data?.kinds.filter((kind) => isSelected(kind.name, kind.type, explanationOf(kind.name))) ?? null
   return (

@@ -52,7 +52,7 @@ const columns: readonly Column<ConnectorRow>[] = [
 ]
 
 export function Connectors(): VNode {
-  const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors').value
+  const { data, error, errorCode } = useLive<ConnectorList>('/api/connectors')
   const { connectors, errors } = data ?? { connectors: null, errors: [] }
   const isSelected = pageFilter()
   const shown = connectors?.filter(({ name, kind, topics }) => isSelected(name, kind, ...topics)) ?? null

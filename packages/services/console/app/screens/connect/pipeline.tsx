@@ -27,7 +27,7 @@ const columns: readonly Column<PipelinePartRow>[] = [
 ]
 
 export function PipelineParts({ source }: { readonly source: string }): VNode {
-  const { data, error, errorCode } = useLive<Pipeline>(`/api/connectors/${encodeURIComponent(source)}/pipeline`).value
+  const { data, error, errorCode } = useLive<Pipeline>(`/api/connectors/${encodeURIComponent(source)}/pipeline`)
   // The last response would show a stopped part as running.
   if (error !== null) {
     return (

@@ -46,7 +46,7 @@ export function Flow(): VNode {
 }
 
 function RecordFlowView(): VNode {
-  const { data, error } = useLive<FlowData>('/api/flow').value
+  const { data, error } = useLive<FlowData>('/api/flow')
   const isUser = (overview.value.data?.user ?? null) !== null
   return (
     <>

@@ -20,7 +20,7 @@ const ROLE_LABELS = {
 } as const
 
 export function TaggedFields(): VNode {
-  const { data, error } = useLive<TagFlow>('/api/flow/tags').value
+  const { data, error } = useLive<TagFlow>('/api/flow/tags')
   return (
     <>
       <p class="facts">

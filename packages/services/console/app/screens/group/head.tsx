@@ -22,7 +22,7 @@ interface GroupFrameProps {
 
 export function GroupFrame({ id, children }: GroupFrameProps): VNode {
   const path = encodeGroupSegment(id)
-  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
+  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`)
   const isTopology = currentUrl.value.pathname === `/groups/${path}/topology`
   return (
     <>

@@ -43,7 +43,7 @@ function columnsOf(clients: readonly ClientRow[], isRebalancing: boolean): Colum
 }
 
 export function Members({ data: { members, group } }: { readonly data: GroupPage }): VNode {
-  const { data, error } = useLive<ClientList>('/api/clients').value
+  const { data, error } = useLive<ClientList>('/api/clients')
   if (members.length === 0) {
     const isUnknown = group.status === 'unknown'
     return (

@@ -33,7 +33,7 @@ const columns: readonly Column<Rebalance>[] = [
 ]
 
 export function Rebalances({ id }: { readonly id: string }): VNode {
-  const { data, error } = useLive<RebalanceList>(`/api/groups/${encodeGroupSegment(id)}/rebalances`).value
+  const { data, error } = useLive<RebalanceList>(`/api/groups/${encodeGroupSegment(id)}/rebalances`)
   if (error !== null) return <FailureNotice text={error} />
   if (data === null) return <Loading />
   const { since, rebalances, time } = data

@@ -40,7 +40,7 @@ function describeEffect({ before, offset }: PlannedPosition): string {
 
 export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   const path = encodeGroupSegment(id)
-  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
+  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`)
   const staleCount = useSignal(0)
   const topics = queryParam('topic') === '' ? data?.group.topics : [queryParam('topic')]
   const isReady = topics !== undefined && isComplete()

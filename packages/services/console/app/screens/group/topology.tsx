@@ -16,7 +16,7 @@ const LAG_THRESHOLD_SECONDS = 15
 const STALE_LAG_HINT = 'More records may be waiting, because a partition has not been fetched recently'
 
 export function Topology({ group }: { readonly group: string }): VNode {
-  const { data, error } = useLive<TopologyData>(`/api/groups/${encodeGroupSegment(group)}/topology`).value
+  const { data, error } = useLive<TopologyData>(`/api/groups/${encodeGroupSegment(group)}/topology`)
   const parts = [...new Set(data?.steps.map(({ subTopology }) => subTopology))].map((id) =>
     orderByBranch(data!.steps.filter(({ subTopology }) => subTopology === id)),
   )

@@ -28,7 +28,7 @@ function percent(share: number | null): string {
 }
 
 export function Reassignments(): VNode | null {
-  const { data, error } = useLive<MoveList>('/api/moves').value
+  const { data, error } = useLive<MoveList>('/api/moves')
   if (error !== null) return <FailureNotice text={error} />
   if (data === null) return null
   return (

@@ -1,7 +1,5 @@
 /** Previews and starts a partition reassignment. */
-import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { BrokerLoad, MovePlan, PlannedBroker, PlannedMove } from '../../../src/api-types.ts'
 import { Size } from '../../components/amount.tsx'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
@@ -10,6 +8,7 @@ import { type Column, Table } from '../../components/table.tsx'
 import { formatBytes, formatCount, formatExact, formatExactBytes, plural } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
 import { useSubmit } from '../../state/change.ts'
+import { useLive } from '../../state/live.ts'
 import { navigate, queryParam } from '../../state/route.ts'
 
 const DEFAULT_THROTTLE_MB = '50'
@@ -69,29 +68,20 @@ const moveColumns: readonly Column<PlannedMove>[] = [
 
 export function PlanReassignment(): VNode {
   const drain = queryParam('drain')
-  const plan = useSignal<MovePlan | null>(null)
-  const { submit, error } = useSubmit(async (fields) => {
+  const query = drain === '' ? '' : `?drain=${encodeURIComponent(drain)}`
+  const { data: plan, error: failure } = useLive<MovePlan>(`/api/moves/plan${query}`, 'never')
+  const submission = useSubmit(async (fields) => {
     await callApi('/api/moves', {
       method: 'POST',
       body: {
-        moves: plan.value!.moves,
+        moves: plan!.moves,
         megabytesPerSecond: fields.get('limit') || '0',
         ...(drain !== '' && { drain }),
       },
     })
     navigate('/cluster')
   })
-  useEffect(() => {
-    const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${encodeURIComponent(drain)}`
-    callApi<MovePlan>(path).then(
-      (found) => {
-        plan.value = found
-      },
-      (failure: Error) => {
-        error.value = failure.message
-      },
-    )
-  }, [drain])
+  const error = submission.error.value ?? failure
   return (
     <>
       <div class="head">
@@ -101,16 +91,16 @@ export function PlanReassignment(): VNode {
         Partitions stay available during the reassignment, and keep their replication factor.
         {drain !== '' && ' If the balancer is in use, the broker is cordoned so that it stays empty.'}
       </p>
-      {error.value !== null && (
+      {error !== null && (
         <section>
-          <FailureNotice text={error.value}>
+          <FailureNotice text={error}>
             <a class="button small end" href="/cluster">
               Back to the cluster
             </a>
           </FailureNotice>
         </section>
       )}
-      {plan.value === null && error.value === null && (
+      {plan === null && error === null && (
         <section>
           <Table
             label="Brokers after the reassignment"
@@ -121,12 +111,12 @@ export function PlanReassignment(): VNode {
           />
         </section>
       )}
-      {plan.value?.problems.map((problem) => (
+      {plan?.problems.map((problem) => (
         <section key={problem}>
           <WarningNotice text={problem} />
         </section>
       ))}
-      {plan.value !== null && <Plan plan={plan.value} drain={drain} start={submit} />}
+      {plan !== null && <Plan plan={plan} drain={drain} start={submission.submit} />}
     </>
   )
 }

@@ -1,9 +1,8 @@
 /** The key of the produce form. */
-import { type Signal, useSignal } from '@preact/signals'
+import type { Signal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { KeyFormat } from '../../../src/record-types.ts'
-import { callApi } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
 
 const KEY_ENCODINGS = [
   ['topic', "The topic's default"],
@@ -20,17 +19,8 @@ interface KeyFieldProps {
 }
 
 export function KeyField({ topic, text, encoding }: KeyFieldProps): VNode {
-  const format = useSignal<KeyFormat | null>(null)
-  useEffect(() => {
-    const controller = new AbortController()
-    format.value = null
-    // This is only a hint. The write itself reports a failure.
-    callApi<KeyFormat>(`/api/topics/${encodeURIComponent(topic)}/key-format`, { signal: controller.signal }).then(
-      (found) => (format.value = found),
-      () => {},
-    )
-    return () => controller.abort()
-  }, [topic])
+  // This is only a hint. The write itself reports a failure.
+  const format = useLive<KeyFormat>(`/api/topics/${encodeURIComponent(topic)}/key-format`, 'never').data
   return (
     <div class="line">
       <div class="key-fields">
@@ -59,7 +49,7 @@ export function KeyField({ topic, text, encoding }: KeyFieldProps): VNode {
           </select>
         </label>
       </div>
-      <KeyHint format={format.value} encoding={encoding.value} />
+      <KeyHint format={format} encoding={encoding.value} />
     </div>
   )
 }

@@ -140,7 +140,7 @@ function NumberField({ name, label, search }: FieldProps): VNode {
 }
 
 function GroupField({ topic, search }: Omit<PositionProps, 'start'>): VNode {
-  const { data } = useLive<GroupList>('/api/groups').value
+  const { data } = useLive<GroupList>('/api/groups')
   const groups = data?.groups.filter(({ topics }) => topics.includes(topic)) ?? []
   return (
     <select

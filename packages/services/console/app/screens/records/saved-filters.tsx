@@ -1,11 +1,10 @@
 /** A topic's saved filters, both local and shared. */
-import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import { MAX_NAME_LENGTH } from '../../../src/team/filter-limits.ts'
 import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
 import { Action } from '../../components/action.tsx'
 import { callApi } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
 import { denialReason } from '../../state/overview.ts'
 import { queryParam, withQuery } from '../../state/route.ts'
 import { ownFilters, setOwnFilters } from './own-filters.ts'
@@ -18,16 +17,11 @@ interface SavedFiltersProps {
 
 export function SavedFilters({ topic, children }: SavedFiltersProps): VNode {
   const path = `/api/topics/${encodeURIComponent(topic)}/filters`
-  const shared = useSignal<SharedFilters | null>(null)
-  useEffect(() => {
-    void callApi<SharedFilters>(path)
-      .catch((error: Error) => ({ filters: [], problem: error.message }))
-      .then((response) => (shared.value ??= response))
-  }, [])
+  const { data: shared, error } = useLive<SharedFilters>(path, 'after changes')
   const own = ownFilters(topic)
   const all = [
     ...own.map((filter) => ({ ...filter, isShared: false })),
-    ...(shared.value?.filters ?? []).map((filter) => ({ ...filter, isShared: true })),
+    ...(shared?.filters ?? []).map((filter) => ({ ...filter, isShared: true })),
   ]
   const now = queryParam('filter')
   const chosen = all.find(({ filter }) => filter === now)
@@ -35,7 +29,7 @@ export function SavedFilters({ topic, children }: SavedFiltersProps): VNode {
     // Sharing a filter removes it from the local list.
     const others = own.filter(({ filter }) => filter !== now)
     if (isShared) {
-      shared.value = await callApi<SharedFilters>(path, { method: 'POST', body: added })
+      await callApi(path, { method: 'POST', body: added })
     } else if (others.some(({ name }) => name === added.name)) {
       throw new Error(`You already have a filter named "${added.name}". Choose another name.`)
     }
@@ -44,10 +38,10 @@ export function SavedFilters({ topic, children }: SavedFiltersProps): VNode {
   const remove = async (): Promise<void> => {
     const { name, isShared } = chosen!
     const others = own.filter((filter) => filter.name !== name)
-    if (isShared) shared.value = await callApi<SharedFilters>(path, { method: 'DELETE', body: { name } })
+    if (isShared) await callApi(path, { method: 'DELETE', body: { name } })
     else setOwnFilters(topic, others)
   }
-  const problem = shared.value?.problem ?? null
+  const problem = error ?? shared?.problem ?? null
   return (
     <div class="bar saved">
       {all.length > 0 && (
@@ -65,7 +59,7 @@ export function SavedFilters({ topic, children }: SavedFiltersProps): VNode {
         </nav>
       )}
       {problem !== null && <p class="dim">Could not load shared filters. {problem}</p>}
-      {all.length === 0 && shared.value?.problem === null && <p class="dim">No saved filters</p>}
+      {all.length === 0 && shared !== null && problem === null && <p class="dim">No saved filters</p>}
       <span class="end">
         {children}
         {now !== '' && chosen?.isShared !== true && (

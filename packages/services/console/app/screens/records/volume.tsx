@@ -28,7 +28,9 @@ export function VolumeChart({ path, ...histogram }: VolumeProps): VNode {
   const { reached } = histogram
   // The time range grows when the search passes the first bar.
   const since = useSignal<number | null>(null)
-  const { data } = useLive<Volume>(`${path}/volume${since.value === null ? '' : `?since=${since.value}`}`).value
+  const { data } = useLive<Volume>(`${path}/volume${since.value === null ? '' : `?since=${since.value}`}`, 'often', {
+    keepsPrevious: true,
+  })
   useEffect(() => {
     if (data !== null && reached !== null && reached < data.from && queryParam('filter') !== '') since.value = reached
   }, [data, reached])

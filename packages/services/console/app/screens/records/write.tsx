@@ -14,6 +14,7 @@ import { Title } from '../../components/title.tsx'
 import { formatCount, formatDuration } from '../../format.ts'
 import { callApi, errorCodeOf } from '../../state/api.ts'
 import { type Submission, useSubmit } from '../../state/change.ts'
+import { useLive } from '../../state/live.ts'
 import { queryParam } from '../../state/route.ts'
 import { copyDeadLetter, type DeadLetterCopy } from './failed-copy.ts'
 import { type KeyEncoding, KeyField } from './key-field.tsx'
@@ -66,24 +67,12 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = recordsPath(name)
   const from = queryParam('from')
   const isTombstone = queryParam('tombstone') !== ''
-  const draft = useSignal<Draft | null>(from === '' ? EMPTY_DRAFT : null)
-  const error = useSignal<string | null>(null)
-  const isMasked = useSignal(false)
-  useEffect(() => {
-    if (from === '') return
-    draft.value = null
-    error.value = null
-    callApi<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`).then(
-      (record) => {
-        const source = isTombstone ? asTombstone(record) : record
-        isMasked.value = source.key?.isMasked === true || source.value?.isMasked === true
-        draft.value = isMasked.value ? null : draftOf(source, isTombstone ? null : copyDeadLetter(name, record))
-      },
-      (failure: Error) => {
-        error.value = failure.message
-      },
-    )
-  }, [queryParam('unmask')])
+  const url = from === '' ? null : `${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`
+  const { data: record, error } = useLive<WholeRecord>(url, 'never')
+  const source = record && isTombstone ? asTombstone(record) : record
+  const isMasked = source?.key?.isMasked === true || source?.value?.isMasked === true
+  const copy = source && !isMasked ? draftOf(source, isTombstone ? null : copyDeadLetter(name, source)) : null
+  const draft = from === '' ? EMPTY_DRAFT : copy
   return (
     <>
       <div class="head">
@@ -96,10 +85,10 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
             : `A copy of record ${from} of ${name}. The original is unchanged.`}
         </p>
       )}
-      <MaskNotice isMasked={isMasked.value} text="This record has masked fields. Unmask them to copy it." />
-      {error.value !== null && <FailureNotice text={error.value} />}
-      {draft.value === null && !isMasked.value && <Loading error={error.value} />}
-      {draft.value !== null && <WriteForm topic={name} initial={draft.value} isCopy={from !== ''} />}
+      <MaskNotice isMasked={isMasked} text="This record has masked fields. Unmask them to copy it." />
+      {error !== null && <FailureNotice text={error} />}
+      {draft === null && !isMasked && <Loading error={error} />}
+      {draft !== null && <WriteForm topic={name} initial={draft} isCopy={from !== ''} />}
     </>
   )
 }

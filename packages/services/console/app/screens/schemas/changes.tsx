@@ -29,7 +29,7 @@ function Changes({ page }: { readonly page: SubjectPage }): VNode {
   const { versions } = page
   const to = chosenVersion(page)
   const from = Number(queryParam('from')) || (versions.findLast((version) => version < to) ?? to)
-  const { data, error } = useLive<SchemaChanges>(`${versionPath(page)}/changes?from=${from}`).value
+  const { data, error } = useLive<SchemaChanges>(`${versionPath(page)}/changes?from=${from}`)
   return (
     <>
       <div class="bar tools">

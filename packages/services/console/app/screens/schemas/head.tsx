@@ -21,7 +21,7 @@ interface FrameProps {
 
 export function SubjectFrame({ name, children }: FrameProps): VNode {
   const path = subjectPath(name)
-  const { data, error, errorCode } = useLive<SubjectPage>(`/api${path}`).value
+  const { data, error, errorCode } = useLive<SubjectPage>(`/api${path}`)
   return (
     <>
       <div class="head subject">

@@ -45,7 +45,7 @@ const columns: readonly Column<SubjectRow>[] = [
 ]
 
 export function Subjects(): VNode {
-  const { data, error, errorCode } = useLive<SubjectList>('/api/schemas').value
+  const { data, error, errorCode } = useLive<SubjectList>('/api/schemas')
   const isSelected = pageFilter()
   const shown = data?.subjects.filter(({ name, type }) => isSelected(name, SCHEMA_TYPE_LABELS[type])) ?? null
   const hasTable = data === null ? error === null : data.subjects.length > 0

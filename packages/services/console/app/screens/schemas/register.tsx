@@ -1,6 +1,6 @@
 /** The schema editor. The registry validates the schema while the user types. */
 
-import { useSignal } from '@preact/signals'
+import { signal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type {
@@ -17,7 +17,7 @@ import { FailureNotice, WarningNotice } from '../../components/notice.tsx'
 import { callApi } from '../../state/api.ts'
 import { useSubmit } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
-import { navigate, queryParam, withQuery } from '../../state/route.ts'
+import { currentUrl, navigate, queryParam, withQuery } from '../../state/route.ts'
 import { errorRange } from './error-range.ts'
 import { SubjectFrame } from './head.tsx'
 import { COMPATIBILITY_DESCRIPTIONS, SCHEMA_TYPE_LABELS, subjectPath } from './labels.ts'
@@ -85,7 +85,7 @@ export function NewVersion({ name }: { readonly name: string }): VNode {
 }
 
 function FromVersion({ page }: { readonly page: SubjectPage }): VNode {
-  const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
+  const { data, error } = useLive<SchemaVersion>(versionPath(page), 'often', { keepsPrevious: true })
   if (data === null) return error === null ? <Loading /> : <FailureNotice text={error} />
   const level = page.ownLevel ?? page.defaultLevel
   const { type, text, references } = data
@@ -120,13 +120,23 @@ interface EditorProps {
   readonly children?: ComponentChildren
 }
 
+interface Draft {
+  readonly text: string
+  /** The latest version when the user began to type. */
+  readonly base: number
+}
+
+/** By page. A draft outlives its editor, so that Back does not discard it. */
+const drafts = signal<Readonly<Record<string, Draft | undefined>>>({})
+
 function Editor(props: EditorProps): VNode {
   const { subject, type, start, references, latestVersion, mayChange, rules, children } = props
-  const typed = useSignal<string | null>(null)
-  /** The latest version when the user began to type. */
-  const base = useSignal<number | null>(null)
-  const isOutdated = (base.value ?? latestVersion) !== latestVersion
-  const body = { type, text: typed.value ?? start, references }
+  const key = `${currentUrl.value.pathname} ${queryParam('version')}`
+  const draft = drafts.value[key]
+  const save = (next?: Draft): void => void (drafts.value = { ...drafts.value, [key]: next })
+  const { text = start, base = latestVersion } = draft ?? {}
+  const isOutdated = base !== latestVersion
+  const body = { type, text, references }
   const path = `/api${subjectPath(subject)}`
   const {
     result: verdict,
@@ -134,14 +144,11 @@ function Editor(props: EditorProps): VNode {
     failure,
   } = useValidation<SchemaVerdict>(subject === '' ? null : `${path}/check`, body, rules)
   const { submit, error } = useSubmit(async () => {
-    await callApi(`${path}/versions`, { method: 'POST', body: { ...body, latestVersion: base.value ?? latestVersion } })
+    await callApi(`${path}/versions`, { method: 'POST', body: { ...body, latestVersion: base } })
+    save()
     navigate(subjectPath(subject))
   })
   useEffect(() => void (error.value = null), [verdict])
-  const edit = (text: string): void => {
-    base.value ??= latestVersion
-    typed.value = text
-  }
   const { mistake = null, location = null } = verdict ?? {}
   const range = isCurrent && mistake !== null ? errorRange(type, body.text, location) : null
   const errorText = error.value ?? failure
@@ -152,7 +159,7 @@ function Editor(props: EditorProps): VNode {
         value={body.text}
         language={SCHEMA_LANGUAGES[type]}
         error={range === null ? null : { ...range, message: mistake! }}
-        onChange={edit}
+        onChange={(edited) => save(edited === start && !isOutdated ? undefined : { text: edited, base })}
       />
       <div>
         {children}
@@ -161,7 +168,7 @@ function Editor(props: EditorProps): VNode {
           {verdict !== null && <CompatibilityVerdict of={verdict} />}
         </div>
         {isOutdated && (
-          <NewerVersion subject={subject} version={latestVersion} merged={() => (base.value = latestVersion)} />
+          <NewerVersion subject={subject} version={latestVersion} merged={() => save({ text, base: latestVersion })} />
         )}
         {errorText !== null && <FailureNotice text={errorText} />}
         {mayChange ? (
@@ -170,6 +177,11 @@ function Editor(props: EditorProps): VNode {
           </button>
         ) : (
           <p class="soft">You can test changes here, but you are not authorized to register them.</p>
+        )}
+        {draft !== undefined && (
+          <button class="button quiet" type="button" onClick={() => save()}>
+            Discard draft
+          </button>
         )}
       </div>
     </form>

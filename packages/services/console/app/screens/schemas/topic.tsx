@@ -20,7 +20,7 @@ export function TopicSchemas({ name }: { readonly name: string }): VNode {
 }
 
 function Schemas({ topic }: { readonly topic: string }): VNode {
-  const { data, error, errorCode } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`).value
+  const { data, error, errorCode } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`)
   if (error !== null) return <RegistryFailure text={error} code={errorCode} />
   if (data === null) return <Loading />
   if (data.key === null && data.value === null) {

@@ -53,7 +53,7 @@ export function VersionChoice({ label, name, value, versions }: ChoiceProps): VN
 }
 
 function Text({ page }: { readonly page: SubjectPage }): VNode {
-  const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
+  const { data, error } = useLive<SchemaVersion>(versionPath(page))
   return (
     <Source page={page} text={data?.text ?? null} error={error}>
       {data !== null && <span class="soft">Schema ID {data.id}</span>}
@@ -78,7 +78,7 @@ export function References({ of: { references } }: { readonly of: SchemaVersion 
 }
 
 function GeneratedTypes({ page }: { readonly page: SubjectPage }): VNode {
-  const { data, error } = useLive<SchemaTypeScript>(`${versionPath(page)}/types`).value
+  const { data, error } = useLive<SchemaTypeScript>(`${versionPath(page)}/types`)
   return <Source page={page} text={data?.text ?? null} error={error} />
 }
 

@@ -10,7 +10,7 @@ import { SettingsTable } from './table.tsx'
 
 /** Without a name, the page shows the first live broker. */
 export function BrokerSettings({ name }: { readonly name: string }): VNode {
-  const { data, error } = useLive<ClusterPage>('/api/cluster').value
+  const { data, error } = useLive<ClusterPage>('/api/cluster')
   const ids = data?.brokers.map(({ id }) => String(id)) ?? []
   const shown = name === '' ? data?.brokers.find(({ isAlive }) => isAlive)?.id.toString() : name
   const broker = data?.brokers.find(({ id }) => String(id) === shown)

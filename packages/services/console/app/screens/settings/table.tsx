@@ -1,7 +1,5 @@
 /** The settings of a topic, group or broker, with their origin. A click on a value changes it. */
-import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { Permission, Setting, Settings } from '../../../src/api-types.ts'
 import { Action } from '../../components/action.tsx'
 import { ChoiceLinks } from '../../components/choice.tsx'
@@ -9,8 +7,8 @@ import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
 import { type PlannedChange, previewChange } from '../../state/change.ts'
+import { useLive } from '../../state/live.ts'
 import { queryParam } from '../../state/route.ts'
 import { categoryOf, groupByCategory } from './categories.ts'
 import { EditConfiguration } from './configuration.tsx'
@@ -27,24 +25,10 @@ interface SettingsProps {
 }
 
 export function SettingsTable({ path, hasCategories = false, nameFilter }: SettingsProps): VNode {
-  const settings = useSignal<Settings | null>(null)
-  const error = useSignal<string | null>(null)
-  useEffect(() => {
-    callApi<Settings>(path).then(
-      (found) => {
-        settings.value = found
-      },
-      (failure: Error) => {
-        error.value = failure.message
-      },
-    )
-  }, [path])
+  const { data, error } = useLive<Settings>(path, path.startsWith('/api/connectors/') ? 'sparingly' : 'often')
   const permission = /^\/api\/(?:topics|groups)\//.test(path) ? 'write' : 'administer'
-  const change = (body: object): Promise<PlannedChange> =>
-    previewChange(path, { method: 'PATCH', body }, async (request) => {
-      settings.value = await callApi<Settings>(path, request)
-    })
-  const all = settings.value && settings.value.entries.filter(({ name }) => nameFilter?.test(name) ?? true)
+  const change = (body: object): Promise<PlannedChange> => previewChange(path, { method: 'PATCH', body })
+  const all = data && data.entries.filter(({ name }) => nameFilter?.test(name) ?? true)
   const onlyChanged = queryParam('show') === 'changed'
   const isSelected = pageFilter()
   const shown =
@@ -52,9 +36,10 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
       (setting) =>
         (!onlyChanged || isChanged(setting)) && isSelected(setting.name, hasCategories ? categoryOf(setting.name) : ''),
     ) ?? null
-  if (error.value !== null) return <FailureNotice text={error.value} />
+  if (error !== null && data === null) return <FailureNotice text={error} />
   return (
     <>
+      {error !== null && <FailureNotice text={error} />}
       {all
         ?.filter(({ warning }) => warning !== undefined)
         .map(({ name, warning }) => (

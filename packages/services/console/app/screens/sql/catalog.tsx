@@ -6,7 +6,6 @@ import { Action } from '../../components/action.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, formatRate } from '../../format.ts'
-import { clusterChanges } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
 const topicLinks = (topics: readonly string[]): VNode[] =>
@@ -20,7 +19,6 @@ const topicLinks = (topics: readonly string[]): VNode[] =>
 async function execute(statements: string): Promise<void> {
   const request = { method: 'POST', body: { statements }, signal: new AbortController().signal } as const
   await readLines('/api/sql', request, () => {})
-  clusterChanges.dispatchEvent(new Event('change'))
 }
 
 /** Backquotes have no escape. */

@@ -8,7 +8,7 @@ import type { SqlPage, SqlProgress, SqlResult } from '../../../src/sql-types.ts'
 import { Action } from '../../components/action.tsx'
 import { Loading } from '../../components/loading.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
-import { type CallError, clusterChanges } from '../../state/api.ts'
+import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate, queryParam, withQuery } from '../../state/route.ts'
@@ -69,7 +69,6 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
       update({ error: failure as CallError })
     }
     update({ isRunning: false })
-    clusterChanges.dispatchEvent(new Event('change'))
   }
   const shown = run.value
   return {
@@ -85,7 +84,7 @@ function useExecution(text: ReadonlySignal<string>, unmask: ReadonlySignal<boole
 }
 
 export function Sql(): VNode {
-  const { data, error } = useLive<SqlPage>('/api/sql').value
+  const { data, error } = useLive<SqlPage>('/api/sql')
   // A link only fills the editor. Running it automatically could drop a table.
   const text = useSignal(queryParam('q').replaceAll(/\r\n?/g, '\n'))
   const unmask = useSignal(false)
@@ -152,7 +151,7 @@ function ConfirmDeletion({ warning, confirm }: { readonly warning: string; reado
 
 /** The examples query the most recently written topic, so that they return rows. */
 function Examples({ runExample }: { readonly runExample: (statement: string) => void }): VNode | null {
-  const topics = useLive<TopicList>('/api/topics').value.data?.topics
+  const topics = useLive<TopicList>('/api/topics').data?.topics
   const chosen = useRef<string | undefined>(undefined)
   if (topics === undefined) return null
   const usable = topics.filter(

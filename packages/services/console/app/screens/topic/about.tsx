@@ -6,7 +6,7 @@ import { callApi } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 
 export function About({ name }: { readonly name: string }): VNode {
-  const { data, error } = useLive<Catalog>('/api/catalog').value
+  const { data, error } = useLive<Catalog>('/api/catalog')
   const problem = data?.problem ?? (data === null ? error : null)
   if (problem !== null) return <p class="about dim">Could not load the owner and tags. {problem}</p>
   if (data === null) return <p class="about" />

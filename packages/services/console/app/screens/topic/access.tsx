@@ -28,7 +28,7 @@ export function TopicAccess({ name }: { readonly name: string }): VNode {
 }
 
 function Permissions({ topic }: { readonly topic: string }): VNode {
-  const { data, error, errorCode } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`).value
+  const { data, error, errorCode } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`)
   if (error !== null) return <AccessFailure text={error} code={errorCode} />
   if (data === null) return <Loading />
   const { rules, users, knowsSuperUsers } = data

@@ -2,7 +2,6 @@
 
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
 import { MASKED } from '../../../src/records/masked.ts'
 import { Action } from '../../components/action.tsx'
@@ -11,26 +10,15 @@ import { MaskNotice, unmaskParameter } from '../../components/masked.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, plural } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
 import { previewChange } from '../../state/change.ts'
 import { readLines } from '../../state/lines.ts'
+import { useLive } from '../../state/live.ts'
 import { TopicFrame } from './head.tsx'
 
 export function TopicFailures({ name }: { readonly name: string }): VNode {
-  const failures = useSignal<Failures | null>(null)
-  const error = useSignal<string | null>(null)
   const path = `/api/topics/${encodeURIComponent(name)}`
-  const load = async (): Promise<void> => {
-    try {
-      failures.value = await callApi<Failures>(`${path}/failures${unmaskParameter('?')}`)
-      error.value = null
-    } catch (failure) {
-      error.value = (failure as Error).message
-    }
-  }
-  useEffect(() => void load(), [unmaskParameter('?')])
-  const shared = { path, done: load }
-  const reasons = failures.value?.reasons ?? null
+  const { data, error } = useLive<Failures>(`${path}/failures${unmaskParameter('?')}`, 'sparingly')
+  const reasons = data?.reasons ?? null
   const waiting = countWaiting(reasons ?? [])
   return (
     <TopicFrame name={name}>
@@ -40,9 +28,9 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
             isMasked={reasons?.some(({ reason }) => reason === MASKED) === true}
             text="Reasons are masked, because they can quote tagged fields."
           />
-          {error.value !== null && (
+          {error !== null && (
             <section>
-              <FailureNotice text={error.value} />
+              <FailureNotice text={error} />
             </section>
           )}
           {reasons?.length === 0 && (
@@ -51,19 +39,16 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
               <p>Consumers, connectors and streams write records here that they cannot process.</p>
             </section>
           )}
-          {(reasons === null || reasons.length > 0) && error.value === null && (
+          {(reasons === null ? error === null : reasons.length > 0) && (
             <section aria-labelledby="reasons">
               <div class="bar">
                 <h2 id="reasons">
                   {reasons === null ? 'Loading failure reasons …' : `${plural(waiting, 'dead letter')} pending`}
                 </h2>
                 <span class="end" />
-                <button class="button quiet" type="button" onClick={() => void load()}>
-                  Refresh
-                </button>
-                {reasons !== null && <RedriveButton {...shared} reasons={reasons} only={null} />}
+                {reasons !== null && <RedriveButton path={path} reasons={reasons} only={null} />}
               </div>
-              <Table label="Reasons" kind="reasons" columns={columnsOf(shared)} rows={reasons} keyOf={nameOf} />
+              <Table label="Reasons" kind="reasons" columns={columnsOf(path)} rows={reasons} keyOf={nameOf} />
             </section>
           )}
         </>
@@ -89,7 +74,7 @@ function linkTo(kind: 'groups' | 'topics', name: string | null): VNode {
   )
 }
 
-function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column<FailureReason>[] {
+function columnsOf(path: string): readonly Column<FailureReason>[] {
   return [
     {
       id: 'reason',
@@ -117,7 +102,7 @@ function columnsOf(shared: Pick<RedriveProps, 'path' | 'done'>): readonly Column
       id: 'action',
       head: <span class="hidden">Action</span>,
       kind: 'n',
-      cell: (only) => <RedriveButton {...shared} reasons={[only]} only={only} />,
+      cell: (only) => <RedriveButton path={path} reasons={[only]} only={only} />,
     },
   ]
 }
@@ -127,10 +112,9 @@ interface RedriveProps {
   readonly reasons: readonly FailureReason[]
   /** null for all records. */
   readonly only: FailureReason | null
-  readonly done: () => Promise<void>
 }
 
-function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
+function RedriveButton({ path, reasons, only }: RedriveProps): VNode {
   const plan = (fields: FormData) => {
     const url = `${path}/redrive${unmaskParameter('?')}`
     const text = (name: string): string | null => (fields.get(name) as string | null) || null
@@ -143,9 +127,7 @@ function RedriveButton({ path, reasons, only, done }: RedriveProps): VNode {
     return previewChange(url, { method: 'POST', body }, (request, signal, showProgress) =>
       readLines<RedriveProgress>(url, { ...request, signal }, ({ redriven }) =>
         showProgress(`${formatCount(redriven)} redriven`),
-      )
-        // A redrive that stops halfway has also written records.
-        .finally(done),
+      ),
     )
   }
   return (

@@ -17,7 +17,7 @@ interface TopicFrameProps {
 }
 
 export function TopicFrame({ name, children }: TopicFrameProps): VNode {
-  const live = useLive<TopicPage>(`/api/topics/${encodeURIComponent(name)}`).value
+  const live = useLive<TopicPage>(`/api/topics/${encodeURIComponent(name)}`)
   const path = `/topics/${encodeURIComponent(name)}`
   const isGone = live.errorCode === 'UNKNOWN_TOPIC_OR_PARTITION'
   return (

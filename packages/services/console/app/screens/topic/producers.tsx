@@ -12,7 +12,7 @@ export function TopicProducers({ name }: { readonly name: string }): VNode {
 }
 
 function Producers({ topic }: { readonly topic: string }): VNode {
-  const { data, error } = useLive<ClientList>('/api/clients').value
+  const { data, error } = useLive<ClientList>('/api/clients')
   if (data?.clients === null) return <UnknownClients />
   const rows = data?.clients.filter(({ writes }) => writes.includes(topic)) ?? null
   return (

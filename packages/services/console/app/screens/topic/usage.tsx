@@ -2,15 +2,13 @@
 
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
 import type { TopicUsage as Usage, UsageRow } from '../../../src/operation-types.ts'
 import { Size } from '../../components/amount.tsx'
 import { TimeAgo } from '../../components/duration.tsx'
 import { FailureNotice } from '../../components/notice.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { UNKNOWN } from '../../format.ts'
-import { callApi } from '../../state/api.ts'
-import type { Live } from '../../state/live.ts'
+import { useLive } from '../../state/live.ts'
 import { TopicFrame } from './head.tsx'
 
 const PERIOD_DAYS = [1, 7, 30, 365]
@@ -63,19 +61,7 @@ export function TopicUsage({ name }: { readonly name: string }): VNode {
 
 function UsageTable({ topic }: { readonly topic: string }): VNode {
   const days = useSignal(7)
-  const loaded = useSignal<Live<Usage>>({ data: null, error: null })
-  const path = `/api/topics/${encodeURIComponent(topic)}/usage?days=${days.value}`
-  // This request scans days of events, so it is not polled.
-  useEffect(() => {
-    const end = new AbortController()
-    loaded.value = { data: null, error: null }
-    callApi<Usage>(path, { signal: end.signal }).then(
-      (data) => (loaded.value = { data, error: null }),
-      (error: Error) => end.signal.aborted || (loaded.value = { data: null, error: error.message }),
-    )
-    return () => end.abort()
-  }, [path])
-  const { data, error } = loaded.value
+  const { data, error } = useLive<Usage>(`/api/topics/${encodeURIComponent(topic)}/usage?days=${days.value}`, 'never')
   if (data?.uses === null) {
     return (
       <section class="empty">

@@ -14,7 +14,7 @@ import { clientKey } from '../clients.tsx'
 const MAX_PREVIEW_ROWS = 5
 
 export function Writers({ topic, path }: { readonly topic: string; readonly path: string }): VNode {
-  const { data, error } = useLive<ClientList>('/api/clients').value
+  const { data, error } = useLive<ClientList>('/api/clients')
   const writers = data?.clients?.filter(({ writes }) => writes.includes(topic)) ?? []
   const emptyText =
     data?.clients === null

@@ -55,7 +55,7 @@ export function Transaction(): VNode {
 }
 
 function TransactionDetail({ id }: { readonly id: string }): VNode {
-  const { data, error } = useLive<TransactionPage>(`/api/transaction?id=${encodeURIComponent(id)}`).value
+  const { data, error } = useLive<TransactionPage>(`/api/transaction?id=${encodeURIComponent(id)}`)
   return (
     <>
       <div class="head">

@@ -41,7 +41,7 @@ const columns: readonly Column<TransactionRow>[] = [
 ]
 
 export function Transactions(): VNode {
-  const { data, error } = useLive<TransactionList>('/api/transactions').value
+  const { data, error } = useLive<TransactionList>('/api/transactions')
   const isSelected = pageFilter()
   const shown = data?.transactions.filter((row) => isSelected(row.id, row.state, row.producerId, ...row.topics)) ?? null
   return (
