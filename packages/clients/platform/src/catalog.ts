@@ -99,6 +99,18 @@ export async function writeCatalog(kafka: Kafka, topic: string, given: CatalogEn
   await openStore(kafka).write(topic, JSON.stringify(entry) === JSON.stringify(NO_ENTRY) ? null : entry)
 }
 
+/**
+ * Deletes the entries of deleted topics, which a new topic with the same name would inherit. An entry is not tied to a
+ * topic id, because it must survive a rebuild or a restore. Does nothing if the user may not change the catalog.
+ */
+export async function deleteCatalogEntries(kafka: Kafka, topics: readonly string[]): Promise<void> {
+  const { mayRead, mayWrite, isMissing } = await fetchTopicRights(kafka, CATALOG_TOPIC)
+  if (isMissing || !mayRead || !mayWrite) return
+  const store = openStore(kafka)
+  const entries = await store.read()
+  for (const topic of topics.filter((name) => entries.has(name))) await store.write(topic, null)
+}
+
 function authorizationError(permission: string): KafkaError {
   return new KafkaError('TOPIC_AUTHORIZATION_FAILED', `permission denied: this operation requires ${permission}`)
 }

@@ -35,8 +35,26 @@ export { parseReport, type StreamsReport } from './applications/reports.ts'
 export { type AuditQuery, findAuditTopic, type OffsetRange, readAudit, readUses } from './audit.ts'
 export { type BackupReport, readBackups, reportBackup } from './backup-notes.ts'
 export { CAPTURE_TIME_HEADER, decodeCaptureTime, encodeCaptureTime } from './capture-time.ts'
-export { type CatalogEntry, NO_ENTRY, normalizeEntry, readCatalog, TopicCatalog, writeCatalog } from './catalog.ts'
+export {
+  type CatalogEntry,
+  deleteCatalogEntries,
+  NO_ENTRY,
+  normalizeEntry,
+  readCatalog,
+  TopicCatalog,
+  writeCatalog,
+} from './catalog.ts'
 export { findDeclaredSubjects } from './declared-subjects.ts'
+export {
+  countBefore,
+  countOf,
+  type DeletionPlan,
+  describeRecords,
+  fetchPositions,
+  planGroupDeletion,
+  planTopicDeletion,
+  planUserDeletion,
+} from './deletions.ts'
 /** @internal It calls an internal method of the client, which the published types omit. */
 export { describeOutOfRange, type LagSummary, type MeasuredLag, measureLag, summarizeLag } from './group-lag.ts'
 export {
@@ -100,6 +118,7 @@ export { TopicStore } from './store/topic-store.ts'
 export {
   type CheckedWrite,
   checkedWrite,
+  findOrderConflict,
   findWriteConflict,
   inspectStoredRecords,
   type StoredRecords,

@@ -116,6 +116,13 @@ export function findWriteConflict(stored: StoredRecords | null, write: CheckedWr
   return stored === null ? null : (findKeyConflict(stored, write) ?? findValueConflict(stored, write))
 }
 
+/** For a record that a person writes by hand, which must stay in order with the other records of its key. */
+export function findOrderConflict(stored: StoredRecords | null, write: CheckedWrite): WriteConflict | null {
+  if (stored?.hasOtherPartitioner !== true || !write.key?.length || write.partition !== undefined) return null
+  const problem = "the stored keys do not follow Java's partitioner, so this key could end up in two partitions"
+  return { kind: 'partition', problem }
+}
+
 function findValueConflict(stored: StoredRecords, write: CheckedWrite): WriteConflict | null {
   const { value, headers = {}, valueEncoding } = write
   if (value === null) return null

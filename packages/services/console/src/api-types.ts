@@ -556,7 +556,7 @@ export interface ConnectorList {
   readonly errors: readonly string[]
 }
 
-export type ConnectorStatusWord = 'running' | 'paused' | 'stopped' | 'failed' | 'starting'
+export type ConnectorStatusWord = 'running' | 'retrying' | 'paused' | 'stopped' | 'failed' | 'starting'
 
 /** A connector of Kafka Connect. */
 export interface ConnectorRow {
@@ -568,7 +568,7 @@ export interface ConnectorRow {
   readonly status: ConnectorStatusWord
   readonly tasks: number
   readonly failedTasks: number
-  /** Why it has failed. */
+  /** Why it has failed, or is retrying. */
   readonly reason: string | null
   readonly topics: readonly string[]
   /** The consumer group of a sink. */

@@ -119,3 +119,12 @@ it('schema check fails on a breaking change, and names the groups that read the 
   expect((await run('schema', 'check', '-f', file('topics:\n'))).code).toBe(2)
   expect(await output('schema', 'ls')).toMatch(/orders-value +1 /)
 })
+
+it('deletes the entry of a topic with the topic', async () => {
+  await using cluster = await startKafka({ topics: ['orders'] })
+  await using kafka = use(cluster)
+  await output('topic', 'catalog', 'orders', '--owner', 'checkout')
+  await output('topic', 'delete', 'orders', '--yes')
+  await kafka.admin().topics.create({ name: 'orders' })
+  expect(JSON.stringify(await listed())).not.toContain('checkout')
+})

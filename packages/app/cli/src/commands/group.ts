@@ -9,7 +9,7 @@ import { addClusterOptions, type ClusterOptions, withKafka } from '../connection
 import { throwIfIncomplete, UNHEALTHY_EXIT_CODE } from '../exit-codes.ts'
 import { collect } from '../input/collect.ts'
 import { POSITION_HELP, parseDurationMs, parsePosition } from '../input/offset-position.ts'
-import { confirm } from '../output/confirm.ts'
+import { confirm, confirmPlans } from '../output/confirm.ts'
 import { ALLOW_INEXACT, checkImpact, type ImpactOptions } from '../output/impact.ts'
 import {
   addOutputOptions,
@@ -314,7 +314,8 @@ function addDeleteCommand(command: Command): void {
           await withGroupSuggestions(kafka, groupId, async () => await groups.describe(groupId))
         }
         for (const groupId of groupIds) await warnOfStreamsState(kafka, groupId)
-        await confirm(`This deletes ${groupIds.join(', ')} and the associated committed offsets`, options.yes)
+        const { planGroupDeletion } = await import('@ottla/platform')
+        await confirmPlans(groupIds, (groupId) => planGroupDeletion(kafka, groupId), options.yes)
         for (const groupId of await groups.delete(groupIds)) print(`deleted ${groupId}\n`)
       })
     })

@@ -62,7 +62,7 @@ PARTITION  LEADER  REPLICAS  IN-SYNC  START  END  RECORDS
       'topic describe mistake': [3, 'ottla: topic "mistake" does not exist. Did you mean mistakes?\n'],
       'topic describe zzzzzzz': [3, 'ottla: topic "zzzzzzz" does not exist. List them with `ottla topic ls`.\n'],
       'topic create mistakes': [5, expect.stringContaining('TOPIC_ALREADY_EXISTS')],
-      'topic delete mistakes': [2, 'ottla: This deletes mistakes with all records: add --yes to confirm\n'],
+      'topic delete mistakes': [2, 'ottla: mistakes: Deletes the topic and 0 records: add --yes to confirm\n'],
       'topic creat x': [2, expect.stringContaining('Did you mean create?')],
       'topic config mistakes retention.mss=1': [2, expect.stringContaining('Did you mean retention.ms')],
       'topic ls -X sasl.mechanisms=PLAIN': [

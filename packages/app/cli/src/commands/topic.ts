@@ -2,7 +2,7 @@
 
 import { type Kafka, KafkaError, type NewTopic, partial, type TopicInfo } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
-import { type BackupReport, readBackups } from '@ottla/platform'
+import { type BackupReport, deleteCatalogEntries, planTopicDeletion, readBackups } from '@ottla/platform'
 import type { Command } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { collect } from '../input/collect.ts'
@@ -10,7 +10,7 @@ import { parseKeyValues, resolveUnits } from '../input/key-values.ts'
 import { POSITION_HELP, parsePosition } from '../input/offset-position.ts'
 import { parsePartitionNumber } from '../input/partition.ts'
 import { parsePositiveInt } from '../input/positive-int.ts'
-import { confirm } from '../output/confirm.ts'
+import { confirm, confirmPlans } from '../output/confirm.ts'
 import { ALLOW_INEXACT, checkImpact, type ImpactOptions } from '../output/impact.ts'
 import {
   addOutputOptions,
@@ -237,8 +237,11 @@ function addDeleteCommand(command: Command): void {
       await withKafka(options, async (kafka) => {
         const { topics } = kafka.admin()
         await withTopicSuggestions(kafka, async () => await topics.describe(names))
-        await confirm(`This deletes ${names.join(', ')} with all records`, options.yes)
+        await confirmPlans(names, (name) => planTopicDeletion(kafka, name), options.yes)
         for (const name of await topics.delete(names)) print(`deleted ${name}\n`)
+        await deleteCatalogEntries(kafka, names).catch(({ message }: Error) =>
+          printNote(`warning: the catalog may still list owners and tags for these names: ${message}`),
+        )
       })
     })
 }

@@ -7,7 +7,7 @@ import { type Command, Option } from 'commander'
 import { addClusterOptions, type ClusterOptions, withKafka } from '../connection/cluster.ts'
 import { throwUsageError } from '../exit-codes.ts'
 import { readText } from '../input/text-file.ts'
-import { confirm } from '../output/confirm.ts'
+import { confirmPlans } from '../output/confirm.ts'
 import { addOutputOptions, type OutputOptions, print, printNote, printRows } from '../output/print.ts'
 
 const MECHANISMS = ['scram-sha-256', 'scram-sha-512'] as const
@@ -94,7 +94,8 @@ async function setPassword(name: string, options: PasswordOptions): Promise<void
 async function remove(name: string, options: ClusterOptions & { readonly yes?: boolean }): Promise<void> {
   await withKafka(options, async (kafka) => {
     const credentials = await fetchCredentials(kafka, name)
-    await confirm(`user ${name} will no longer be able to log in with SCRAM`, options.yes)
+    const { planUserDeletion } = await import('@ottla/platform')
+    await confirmPlans([name], () => planUserDeletion(kafka, name), options.yes)
     for (const { mechanism } of credentials) await kafka.admin().users.delete(name, mechanism)
     printNote(`deleted user ${name}. Its ACLs and quotas remain, and would apply to a new user of that name`)
   })

@@ -20,6 +20,7 @@ export function GroupState({ status }: { readonly status: GroupStatus }): VNode 
 
 const CONNECTOR_BADGES: Readonly<Record<ConnectorStatusWord, readonly [string, string]>> = {
   running: ['ok', 'Running'],
+  retrying: ['warn', 'Retrying'],
   paused: ['idle', 'Paused'],
   stopped: ['idle', 'Stopped'],
   starting: ['ok', 'Starting'],

@@ -21,6 +21,10 @@ export async function previewChange(
   return { ...plan, run: (...context) => send?.(request, ...context) ?? callApi(path, request) }
 }
 
+export function previewDeletion(path: string, body: object = {}): () => Promise<PlannedChange> {
+  return () => previewChange(path, { method: 'DELETE', body })
+}
+
 export interface Submission {
   readonly submit: (event: SubmitEvent) => void
   readonly isBusy: boolean

@@ -20,8 +20,8 @@ interface Loaded<T> extends Live<T> {
 }
 
 /**
- * `sparingly` is for requests that scan a topic, and `after changes` also refreshes when the tab is shown again. `never`
- * is for a result that must stay as the user has seen it, or that is very expensive or audited.
+ * `sparingly` is for requests that scan a topic. `after changes` also refreshes when the tab is shown again.
+ * `never` is for a result that must stay as the user has seen it, or that is very expensive or audited.
  */
 type Refresh = 'often' | 'sparingly' | 'after changes' | 'never'
 
@@ -41,7 +41,7 @@ export function observe<T>(path: string | null, refresh: Refresh = 'often'): Que
       (error: Error) => {
         const isGone = error instanceof CallError && error.isNotFound
         const { data = null, loadedAt = 0 } = (isGone ? null : queries.getQueryData<Loaded<T>>(queryKey)) ?? {}
-        const stale = `${error.message.replace(/[^.?]$/, '$&.')} Showing data from ${timeOfDay(loadedAt)}.`
+        const stale = `Showing data from ${timeOfDay(loadedAt)}. The update failed: ${error.message}`
         return { data, error: data === null ? error.message : stale, errorCode: errorCodeOf(error), loadedAt }
       },
     )
@@ -57,7 +57,7 @@ export function observe<T>(path: string | null, refresh: Refresh = 'often'): Que
   })
 }
 
-/** A null `path` loads nothing. With `keepsPrevious`, the data of the previous path stays until the new one responds. */
+/** A null `path` loads nothing. With `keepsPrevious`, the previous path's data stays until the new one responds. */
 export function useLive<T>(path: string | null, refresh?: Refresh, options?: { keepsPrevious: true }): Live<T> {
   const observer = useMemo(() => observe<T>(path, refresh), [path])
   const [, render] = useState<unknown>()

@@ -2,13 +2,14 @@
 
 import { type Acl, KafkaError } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
+import { aclKey, planUserDeletion } from '@ottla/platform'
 import { checkAcl, checkUserName } from '@ottla/platform/access-names'
 import * as v from 'valibot'
 import { AclBody, formatAcl } from '../access/acl.ts'
-import { type AccessRequest, explainAccess } from '../access/decide.ts'
+import { type AccessRequest, explainAccess, explainDecision } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
 import type { AccessResponse, AclList, TopicAccess, UserList } from '../api-types.ts'
-import { ApiError, type Call, type Route, throwInvalid } from '../http/route.ts'
+import { ApiError, type Call, type Preview, type Route, throwInvalid } from '../http/route.ts'
 import { completeChange } from './topics.ts'
 
 const NewAcls = jsonObject({ acls: v.array(AclBody) })
@@ -45,6 +46,7 @@ export const accessRoutes: readonly Route[] = [
     summary: 'Deletes one ACL. The body is an entry from the ACL list',
     responseType: 'Done',
     body: AclBody,
+    plan: planAclDeletion,
     run: async (call) => {
       const acl = validateInput(AclBody, call.body)
       await call.kafka.admin().acls.delete(acl)
@@ -117,6 +119,11 @@ export const accessRoutes: readonly Route[] = [
     permission: 'administer',
     summary: 'Deletes all SCRAM credentials of a user. ACLs are kept',
     responseType: 'Done',
+    plan: async ({ kafka, path, user }) => {
+      const plan = await planUserDeletion(kafka, path['user']!)
+      const own = user === `User:${path['user']!}` ? ['You are logged in as this user.'] : []
+      return { ...plan, warnings: [...plan.warnings, ...own] }
+    },
     run: async (call) => {
       const name = call.path['user']!
       const { users } = call.kafka.admin()
@@ -127,6 +134,22 @@ export const accessRoutes: readonly Route[] = [
     },
   },
 ]
+
+async function planAclDeletion(call: Call): Promise<Preview> {
+  const acl = validateInput(AclBody, call.body)
+  const all = (await listAcls(call)) ?? []
+  const others = all.filter((other) => aclKey(other) !== aclKey(acl))
+  if (others.length === all.length) return { warnings: ['The ACL no longer exists.'] }
+  const { resource, name, pattern, operation } = acl
+  const isOneRequest = pattern === 'literal' && name !== '*' && operation !== 'all'
+  const isAllowed = isOneRequest && explainDecision(others, call.authorizer, acl).rule?.permission === 'allow'
+  const mayOpen =
+    call.authorizer?.allowsWithoutAcl !== false &&
+    !others.some((other) => other.resource === resource && other.name === name && other.pattern === pattern)
+  const risk = 'It is the last ACL for this name. With allow.everyone.if.no.acl.found=true, everyone may gain access.'
+  const effects = [`Deletes the ACL.${isAllowed ? ' Other ACLs still allow this.' : ''}`]
+  return { effects, warnings: mayOpen ? [risk] : [], basis: [isAllowed, mayOpen] }
+}
 
 /** null if the cluster has no authorizer, so that everybody may do everything. */
 async function listAcls({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promise<Acl[] | null> {

@@ -9,7 +9,7 @@ import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Pipeline, Settings } from '../api-types.ts'
 import type { ConnectClusters, Located } from '../connect/clusters.ts'
 import { rootCause } from '../connect/reason.ts'
-import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
+import { connectorRow, formField, shortName, stateOf, warningOf } from '../connect/rows.ts'
 import type { ConnectWorker, ExpandedConnector } from '../connect/worker.ts'
 import { SettingsChange, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Preview, type Route } from '../http/route.ts'
@@ -94,6 +94,10 @@ export const connectorRoutes: readonly Route[] = [
     permission: 'administer',
     summary: 'Deletes a connector. Its topics are kept',
     responseType: 'Done',
+    plan: async (call) => {
+      const config = await fetchConfig(call)
+      return { effects: [`Deletes this ${shortName(config['connector.class'] ?? '')} connector.`], basis: config }
+    },
     run: async (call) => {
       await requireWorker(call).request('accepted', pathOf(call), { method: 'DELETE', signal: call.signal })
       return await completeChange(call, 'connector deleted', { connector: call.path['connector']! })
@@ -270,7 +274,7 @@ async function connectorPage(call: Call): Promise<ConnectorPage> {
     connector: connectorRow(name, expanded, topics, snapshot, call.watcher),
     parts: [{ id: null, ...status.connector }, ...status.tasks].map(({ id, state, worker_id: workerId, trace }) => ({
       id,
-      state: state.toLowerCase(),
+      state: stateOf({ state, trace }),
       worker: workerId ?? '',
       reason: rootCause(trace),
       trace: trace ?? null,

@@ -1,12 +1,11 @@
 import { minOf } from '@ottla/base/arrays'
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import { jsonObject, validateInput } from '@ottla/http'
-import { describeOutOfRange, planOffsetChange, replayedTopics, reportTopic } from '@ottla/platform'
+import { describeOutOfRange, planGroupDeletion, planOffsetChange, replayedTopics, reportTopic } from '@ottla/platform'
 import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { integerField, optionalInteger, optionalString, stringsField } from '../http/fields.ts'
 import { decodeGroupSegment } from '../http/group-path.ts'
-import { countOf } from '../http/plan.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { groupTrend, totalLag } from '../watch/group-status.ts'
 import { CHART_BUCKETS } from '../watch/history.ts'
@@ -85,11 +84,9 @@ export const groupRoutes: readonly Route[] = [
     permission: 'write',
     summary: 'Deletes an empty group and its offsets',
     responseType: 'Done',
-    plan: async ({ watcher, path }) => {
-      const { groupId, members, topics } = requireGroup(await watcher.latest(), decodeGroupSegment(path['group']!))
-      if (members.length > 0) return { warnings: [`Stop its ${countOf(members.length, 'member')} first.`] }
-      const effects = [`Deletes the group and its offsets in ${countOf(topics.length, 'topic')}.`]
-      return { effects, confirmation: groupId, basis: topics.toSorted() }
+    plan: async ({ kafka, path, signal }) => {
+      const group = decodeGroupSegment(path['group']!)
+      return { ...(await planGroupDeletion(kafka, group, { signal })), confirmation: group }
     },
     run: async (call) => {
       const group = decodeGroupSegment(call.path['group']!)

@@ -2,12 +2,11 @@
 
 import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { jsonObject, validateInput } from '@ottla/http'
-import { fetchTopicRights } from '@ottla/platform'
+import { countOf, fetchTopicRights } from '@ottla/platform'
 import * as v from 'valibot'
 import { authorize } from '../http/authorize.ts'
 import { integerField, optionalInteger, optionalString } from '../http/fields.ts'
 import { denialOf } from '../http/permissions.ts'
-import { countOf } from '../http/plan.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'

@@ -2,7 +2,7 @@
 
 import { CONSOLE_TOPIC } from '@ottla/base/system-topics'
 import { jsonObject, validateInput, verbatim } from '@ottla/http'
-import { fetchTopicRights, TopicStore } from '@ottla/platform'
+import { deleteCatalogEntries, fetchTopicRights, TopicStore } from '@ottla/platform'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { MAX_FILTER_LENGTH, MAX_FILTERS, MAX_NAME_LENGTH } from '../team/filter-limits.ts'
@@ -101,12 +101,29 @@ async function openFilterStore({ kafka, path }: Call): Promise<TopicStore<NamedF
   const topic = path['topic']!
   const [, { mayRead }] = await Promise.all([kafka.admin().topics.describe(topic), fetchTopicRights(kafka, topic)])
   if (!mayRead) throw new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', `You need READ on topic ${topic}.`)
+  return filtersOf(kafka, topic)
+}
+
+function filtersOf(kafka: Call['kafka'], topic: string): TopicStore<NamedFilter> {
   return new TopicStore(kafka, {
     topic: CONSOLE_TOPIC,
     prefix: `filter/${topic}/`,
     maxEntryBytes: MAX_ENTRY_BYTES,
     parse: (json) => v.parse(FilterBody, json, { abortEarly: true }),
   })
+}
+
+/** Deletes the catalog entry and the filters of a deleted topic, as far as the user may. Only logs a failure. */
+export async function forgetTopic(call: Call, topic: string): Promise<void> {
+  const { kafka, logger } = call
+  await storeCall(call, async (options) => {
+    await deleteCatalogEntries(kafka, [topic])
+    const { mayRead, mayWrite, isMissing } = await fetchTopicRights(kafka, CONSOLE_TOPIC)
+    if (isMissing || !mayRead || !mayWrite) return
+    const store = filtersOf(kafka, topic)
+    const names = [...(await store.read(options)).keys()]
+    for (const name of names) await store.write(name, null)
+  }).catch((error: unknown) => logger.log('warn', "console: kept a deleted topic's owner or filters", { topic, error }))
 }
 
 /** Omits a filter whose key has another name, because nobody could delete it. */

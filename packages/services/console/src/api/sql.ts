@@ -5,12 +5,14 @@ import { tokenExpiryMs } from '@ottla/http/auth'
 import type { Statement } from '@ottla/sql'
 import { type Entity, type FieldInfo, SqlClient, SqlServerError } from '@ottla/sql/client'
 import * as v from 'valibot'
+import { authorizeTopic } from '../http/authorize.ts'
 import { flagField } from '../http/fields.ts'
 import { ApiError, type Call, type Route, StatementError } from '../http/route.ts'
 import { resolveAddress } from '../service-address.ts'
 import { streamProgress, tableOf } from '../sql/results.ts'
 import type { SqlCheck, SqlField, SqlFields, SqlPage, SqlProgress } from '../sql-types.ts'
 import { timeLagOf, totalLag } from '../watch/group-status.ts'
+import { completeChange } from './topics.ts'
 
 const TIMEOUT_MS = 15_000
 /** The SQL server's `error_code` for rejected credentials. */
@@ -46,6 +48,26 @@ export const sqlRoutes: readonly Route[] = [
       } catch (error) {
         rethrowAsApiError(error)
       }
+    },
+  },
+  {
+    method: 'DELETE',
+    path: '/api/sql/sources/{source}',
+    permission: 'write',
+    summary: 'Drops a stream or table. Its topic is kept',
+    responseType: 'Done',
+    plan: async (call) => {
+      const { kind, topic, columns } = await requireSource(call)
+      const effects = [`Drops the ${kind}. The topic ${topic} and its records are kept.`]
+      return { effects, basis: [kind, topic, columns] }
+    },
+    run: async (call) => {
+      const { kind, name } = await requireSource(call)
+      const client = await createSqlClient(call)
+      await client
+        .execute(`drop ${kind} "${name.replaceAll('"', '""')}"`, { signal: call.signal })
+        .catch(rethrowAsApiError)
+      return await completeChange(call, `SQL ${kind} dropped`, { name })
     },
   },
   {
@@ -155,6 +177,13 @@ async function describeColumns(call: Call): Promise<SqlFields> {
 async function listSources(call: Call): ReturnType<SqlClient['sources']> {
   const client = await createSqlClient(call)
   return await client.sources(AbortSignal.any([call.signal, AbortSignal.timeout(TIMEOUT_MS)]))
+}
+
+async function requireSource(call: Call): Promise<Awaited<ReturnType<SqlClient['sources']>>[number]> {
+  const source = (await listSources(call).catch(rethrowAsApiError)).find(({ name }) => name === call.path['source'])
+  if (source === undefined) throw new ApiError(404, 'NOT_FOUND', `There is no stream or table ${call.path['source']!}`)
+  await authorizeTopic(call, source.topic, 'change')
+  return source
 }
 
 function fieldOf({ name, schema }: FieldInfo): SqlField {

@@ -1,38 +1,11 @@
 /** Previews the changes that delete a topic's records. */
-import type { OffsetPosition } from '@ottla/client'
-import { countOf } from '../http/plan.ts'
+import { countBefore, countOf, describeRecords, fetchPositions, planTopicDeletion } from '@ottla/platform'
 import { ApiError, type Call, type Preview } from '../http/route.ts'
 import type { PlannedSetting } from '../plan-types.ts'
-import { sum } from '../watch/watcher.ts'
-
-/** A partition without a leader must not keep the dialog waiting. */
-const TIMEOUT_MS = 5000
 
 /** The id distinguishes a topic from a later one with the same name. */
 export async function fetchTopicId({ kafka, path, signal }: Call): Promise<string> {
   return (await kafka.admin().topics.describe(path['topic']!, { signal }))[0]!.id
-}
-
-/** Indexed by partition. */
-export async function fetchPositions({ kafka, path, signal }: Call, position: OffsetPosition): Promise<number[]> {
-  const found = await kafka.admin().offsets.list(path['topic']!, position, { signal, totalTimeoutMs: TIMEOUT_MS })
-  return found.sort((a, b) => a.partition - b.partition).map(({ offset }) => offset)
-}
-
-/** An upper bound, because transaction markers and compacted records also occupy offsets. */
-export async function countBefore(call: Call, ends: readonly number[]): Promise<number> {
-  return sum((await fetchPositions(call, 'start')).map((start, index) => Math.max(0, (ends[index] ?? 0) - start)))
-}
-
-/** null if a partition is unavailable. A damaged topic can still be deleted or reconfigured. */
-function countUntil(call: Call, position: OffsetPosition): Promise<number | null> {
-  return fetchPositions(call, position)
-    .then((ends) => countBefore(call, ends))
-    .catch(() => null)
-}
-
-export function describeRecords(count: number | null): string {
-  return count === null ? 'an unknown number of records' : `${count > 1 ? 'up to ' : ''}${countOf(count, 'record')}`
 }
 
 async function readerWarnings({ watcher, path }: Call): Promise<string[]> {
@@ -45,22 +18,18 @@ async function readerWarnings({ watcher, path }: Call): Promise<string[]> {
   return [`The topic is read by ${countOf(readers.length, 'group')}.${names}`]
 }
 
-export async function planTopicDeletion(call: Call): Promise<Preview> {
-  const [id, records] = await Promise.all([fetchTopicId(call), countUntil(call, 'end')])
-  return {
-    effects: [`Deletes the topic and ${describeRecords(records)}.`],
-    warnings: await readerWarnings(call),
-    confirmation: call.path['topic']!,
-    // The count of a busy topic changes all the time, so only its first record invalidates the plan.
-    basis: [id, records === 0],
-  }
+export async function planDeletion(call: Call): Promise<Preview> {
+  const { kafka, path, signal } = call
+  const plan = await planTopicDeletion(kafka, path['topic']!, { signal })
+  return { ...plan, warnings: await readerWarnings(call), confirmation: path['topic']! }
 }
 
 /** The first offset to keep in each partition. Without `only`, the purge covers all present records. */
 export async function purgeBounds(call: Call, only: { partition: number; before: number } | null): Promise<number[]> {
-  if (only === null) return [...(call.ends ?? (await fetchPositions(call, 'end')))]
+  const { kafka, path, ends, signal } = call
+  if (only === null) return [...(ends ?? (await fetchPositions(kafka, path['topic']!, 'end', { signal })))]
   const { partition, before } = only
-  const [end] = await call.kafka.admin().offsets.list({ topic: call.path['topic']!, partition }, 'end')
+  const [end] = await kafka.admin().offsets.list({ topic: path['topic']!, partition }, 'end')
   if (before <= end!.offset) return [...Array<number>(partition).fill(0), before]
   const message = `Partition ${partition} ends at offset ${end!.offset}, so nothing was deleted.`
   throw new ApiError(400, 'OFFSET_OUT_OF_RANGE', message)
@@ -71,7 +40,7 @@ export async function planPurge(call: Call, ends: readonly number[]): Promise<Pr
   const name = path['topic']!
   const [id, records, described] = await Promise.all([
     fetchTopicId(call),
-    countBefore(call, ends),
+    countBefore(kafka, name, [...ends], { signal }),
     // A user may be allowed to delete records, but not to read the settings.
     kafka
       .admin()
@@ -106,7 +75,9 @@ export async function describeRetentionLoss(
   if (call.path['topic'] === undefined) return 'This can delete records of every topic that uses the default.'
   if (others.length === 0 && RETENTION_LIMIT.test(first.name) && cleanupPolicy === 'compact') return null
   const isAge = others.length === 0 && first.name === 'retention.ms' && first.after !== null
-  const records = await countUntil(call, isAge ? Math.max(0, call.clock.now() - Number(first.after)) : 'end')
+  const bound = isAge ? Math.max(0, call.clock.now() - Number(first.after)) : 'end'
+  // A topic with an unavailable partition can still be reconfigured.
+  const records = await countBefore(call.kafka, call.path['topic'], bound, { signal: call.signal }).catch(() => null)
   if (records === 0) return null
   return isAge
     ? `This deletes ${describeRecords(records)} that the new retention no longer covers.`

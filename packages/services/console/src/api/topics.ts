@@ -9,7 +9,8 @@ import { type ClusterSnapshot, fetchOffsets, outOfSyncReplicas, type TopicState 
 import type { Watcher } from '../watch/watcher.ts'
 import { refuseInexact } from './impact.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
-import { planPurge, planTopicDeletion, purgeBounds } from './topic-plans.ts'
+import { forgetTopic } from './shared-filters.ts'
+import { planDeletion, planPurge, purgeBounds } from './topic-plans.ts'
 
 const OFFSETS_TIMEOUT_MS = 500
 
@@ -56,6 +57,8 @@ export const topicRoutes: readonly Route[] = [
         ...(replicas === null ? {} : { replicationFactor: replicas }),
         configs: settings,
       })
+      // Another client may have deleted its predecessor.
+      await forgetTopic(call, name)
       return await completeChange(call, 'topic created', { topic: name })
     },
   },
@@ -93,10 +96,11 @@ export const topicRoutes: readonly Route[] = [
     permission: 'write',
     summary: 'Deletes a topic with all its records',
     responseType: 'Done',
-    plan: planTopicDeletion,
+    plan: planDeletion,
     run: async (call) => {
       const topic = call.path['topic']!
       await call.kafka.admin().topics.delete(topic)
+      await forgetTopic(call, topic)
       return await completeChange(call, 'topic deleted', { topic })
     },
   },

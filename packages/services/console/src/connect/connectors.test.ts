@@ -5,6 +5,7 @@ import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import type { ConnectorList, Overview, Settings } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
+import type { Plan } from '../plan-types.ts'
 import { rootCause } from './reason.ts'
 
 const TRACE = `org.apache.kafka.connect.errors.ConnectException: Tolerance exceeded in error handler
@@ -73,13 +74,31 @@ it('shows failed connectors, and no passwords', async () => {
     ['redis.uri', null],
     ['connection.url', null],
   ])
+  status.tasks[0] = { id: 0, ...part, trace: 'the database is down' }
+  expect(await get('/api/connectors')).toMatchObject({
+    connectors: [{ status: 'retrying', reason: 'the database is down' }],
+  })
+  await expect
+    .poll(async () => ((await get('/api/overview')) as Overview).problems, { timeout: 30_000 })
+    .toMatchObject([{ subject: 'shop', text: 'is retrying: the database is down' }])
+  const remove = async (query: string, plan?: string | null) => {
+    const request = {
+      method: 'DELETE',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ plan }),
+    }
+    return (await (await fetch(`${url}/api/connectors/shop${query}`, request)).json()) as Plan
+  }
+  const { token } = await remove('?preview=1')
+  config.topics = 'payments'
+  expect(await remove('', token)).toMatchObject({ error: { code: 'STALE_PLAN' } })
   const dots = { method: 'POST', headers: { 'content-type': 'application/json' }, body: '{"name":".."}' }
   expect(await (await fetch(`${url}/api/connectors`, dots)).json()).toMatchObject({
     error: { message: 'invalid connector name ".."' },
   })
   worker.close()
   await expect
-    .poll(async () => ((await get('/api/overview')) as Overview).unchecked)
+    .poll(async () => ((await get('/api/overview')) as Overview).unchecked, { timeout: 30_000 })
     .toContainEqual(expect.stringMatching(/^the connectors \(no Kafka Connect worker/))
   const none = await serveConsole(broker.bootstrapServers)
   expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })

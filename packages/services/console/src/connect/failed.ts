@@ -2,7 +2,7 @@
 import type { Clock } from '@ottla/base'
 import type { Problem } from '../api-types.ts'
 import type { ConnectClusters } from './clusters.ts'
-import { rootCause } from './reason.ts'
+import { overallStatus, reasonOf } from './rows.ts'
 
 const POLL_INTERVAL_MS = 5000
 
@@ -44,10 +44,10 @@ export class FailedConnectors {
         return Object.entries(found).map(([name, { status }]) => ({ subject: qualify(name), status }))
       })
       const problems = items.flatMap(({ subject, status }): Problem[] => {
-        const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
-        if (failed.length === 0) return []
-        const reason = rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)
-        const text = reason === null ? 'has failed.' : `has failed: ${reason}`
+        const state = overallStatus(status)
+        if (state !== 'failed' && state !== 'retrying') return []
+        const reason = reasonOf(status)
+        const text = `${state === 'failed' ? 'has failed' : 'is retrying'}${reason === null ? '.' : `: ${reason}`}`
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
       this.#health = { problems, unchecked: errors.map((error) => `some connectors (${error})`) }

@@ -5,6 +5,6 @@ export function rootCause(trace: string | undefined): string | null {
   if (trace === undefined || trace === '') return null
   const lines = trace.split('\n')
   const first = lines.findLast((line) => line.startsWith('Caused by: ')) ?? lines[0]!
-  const reason = first.replace(/^Caused by: /, '').replace(/^[\w.$]*(?:Error|Exception): /, '')
+  const reason = first.replace(/^(?:Caused by|retries): /, '').replace(/^[\w.$]*(?:Error|Exception): /, '')
   return reason.trim() === '' ? lines[0]! : reason.trim()
 }

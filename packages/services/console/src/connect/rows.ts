@@ -16,7 +16,6 @@ export function connectorRow(
   { history }: Call['watcher'],
 ): ConnectorRow {
   const { tasks, type } = status
-  const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
   const groupId = sinkGroup(status.name, config)
   const group = type === 'sink' ? snapshot.groups.get(groupId) : undefined
   // A sink's lag is unknown before its first commit.
@@ -33,7 +32,7 @@ export function connectorRow(
     status: overallStatus(status),
     tasks: tasks.length,
     failedTasks: tasks.filter(({ state }) => state === 'FAILED').length,
-    reason: rootCause(failed.find(({ trace }) => (trace ?? '') !== '')?.trace),
+    reason: reasonOf(status),
     topics,
     group: type === 'sink' ? groupId : null,
     perSecond: known.length === 0 ? null : known.reduce((total, speed) => total + speed, 0),
@@ -46,12 +45,23 @@ export function sinkGroup(name: string, config: ExpandedConnector['info']['confi
   return config['consumer.override.group.id'] ?? `connect-${name}`
 }
 
+/** An Ottla task that keeps retrying stays RUNNING, and has a trace. */
+export function stateOf({ state, trace }: { readonly state: string; readonly trace?: string | undefined }): string {
+  return state === 'RUNNING' && trace ? 'retrying' : state.toLowerCase()
+}
+
+export function reasonOf(status: ConnectorStatus): string | null {
+  const state = overallStatus(status)
+  return rootCause([status.connector, ...status.tasks].find((part) => stateOf(part) === state && part.trace)?.trace)
+}
+
 export function overallStatus({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
-  const states = [connector, ...tasks].map(({ state }) => state)
-  if (states.includes('FAILED')) return 'failed'
+  const states = [connector, ...tasks].map(stateOf)
+  if (states.includes('failed')) return 'failed'
   if (connector.state === 'PAUSED') return 'paused'
   if (connector.state === 'STOPPED') return 'stopped'
-  return tasks.length > 0 && states.every((state) => state === 'RUNNING') ? 'running' : 'starting'
+  if (states.includes('retrying')) return 'retrying'
+  return tasks.length > 0 && states.every((state) => state === 'running') ? 'running' : 'starting'
 }
 
 /** `io.confluent.connect.jdbc.JdbcSourceConnector` is `JdbcSource`. */

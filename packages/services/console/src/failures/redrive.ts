@@ -2,8 +2,8 @@
 import { settledWithin } from '@ottla/base'
 import type { DeadLetter, RedriveOptions, RedriveResult } from '@ottla/client'
 import { normalizeReason } from '@ottla/client/dead-letter-headers'
-import { countBefore, describeRecords, fetchTopicId } from '../api/topic-plans.ts'
-import { countOf } from '../http/plan.ts'
+import { countBefore, countOf, describeRecords } from '@ottla/platform'
+import { fetchTopicId } from '../api/topic-plans.ts'
 import type { Call, Preview } from '../http/route.ts'
 import type { FailureReason, RedriveProgress } from '../record-types.ts'
 import { openDeadLetterSource } from './read.ts'
@@ -52,7 +52,9 @@ export async function planRedrive(call: Call, request: RedriveRequest): Promise<
   })
   const listed = [...reasons].map((reason, index) => (index < MAX_LISTED_REASONS ? reason : 'others'))
   if (effects.length > 0) effects.push(`Failure reasons: ${listed.join('; ')}`)
-  const deleted = deletes(request, result) ? await countBefore(call, ends) : 0
+  const deleted = deletes(request, result)
+    ? await countBefore(call.kafka, call.path['topic']!, [...ends], { signal: call.signal })
+    : 0
   if (deleted > 0) {
     effects.push(`Then deletes ${describeRecords(deleted)} from ${topic}, including any redriven earlier.`)
   }

@@ -2111,6 +2111,9 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "running"
       },
       {
+        "const": "retrying"
+      },
+      {
         "const": "paused"
       },
       {
@@ -2166,7 +2169,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Why it has failed."
+        "description": "Why it has failed, or is retrying."
       },
       "topics": {
         "type": "array",

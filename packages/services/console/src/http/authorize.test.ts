@@ -34,6 +34,7 @@ const EDITOR_ROUTES = [
   'DELETE /api/schemas/{subject}',
   'POST /api/schemas/{subject}/versions',
   'POST /api/connectors/{connector}',
+  'DELETE /api/sql/sources/{source}',
 ]
 const ADMIN_CHANGES = [
   'POST /api/acls',

@@ -1,5 +1,6 @@
 import { Kafka } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
+import { readCatalog } from '@ottla/platform'
 import { RegistryClient } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
@@ -14,6 +15,13 @@ async function send(url: string, request: string, body: object): Promise<unknown
   const headers = { 'content-type': 'application/json' }
   const response = await fetch(`${url}/api/${path}`, { method, headers, body: JSON.stringify(body) })
   return JSON.parse((await response.text()).trim().split('\n').at(-1)!)
+}
+
+function previewAt(url: string) {
+  return async (request: string, body: object = {}) => {
+    const plan = (await send(url, `${request}?preview=1`, body)) as Plan
+    return { ...plan, confirm: (sent = body) => send(url, request, { ...sent, plan: plan.token }) }
+  }
 }
 
 async function setUp() {
@@ -33,10 +41,7 @@ async function setUp() {
     fail: (count: number, reason: string) =>
       write('orders.dlq', count, { headers: { '__dlq.errors.group': 'billing', '__dlq.errors.message': reason } }),
     range: async (topic: string) => (await kafka.admin().offsets.ranges(topic)).flatMap(({ from, to }) => [from, to]),
-    preview: async (request: string, body: object = {}) => {
-      const plan = (await send(url, `${request}?preview=1`, body)) as Plan
-      return { ...plan, confirm: (sent = body) => send(url, request, { ...sent, plan: plan.token }) }
-    },
+    preview: previewAt(url),
   }
 }
 
@@ -185,4 +190,69 @@ it('refuses to replace or delete a schema version that the user has not seen', a
   expect([await register('mine', 1), await register('mine', 0)]).toMatchObject([STALE, STALE])
   const versions = new RegistryClient(registry.url).request('numbers', 'GET', '/subjects/orders-value/versions')
   expect(await versions).toEqual([1, 2])
+})
+
+it('deletes a user and an ACL only as they were previewed', async () => {
+  const config = {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
+  }
+  await using server = await startKafka({ config })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  const url = await serveConsole(server.bootstrapServers)
+  const { users, acls } = kafka.admin()
+  const preview = previewAt(url)
+  await users.setPassword('bob', { password: 'a', mechanism: 'scram-sha-512' })
+  const user = await preview('DELETE users/bob')
+  await users.setPassword('bob', { password: 'a', mechanism: 'scram-sha-256' })
+  expect(await user.confirm()).toMatchObject(STALE)
+  expect(await (await preview('DELETE users/bob')).confirm()).toEqual({})
+  expect(await users.list()).toEqual([])
+
+  const acl = { principal: 'User:bob', resource: 'topic', name: 'orders', operation: 'read' } as const
+  const denial = { ...acl, permission: 'deny' } as const
+  await acls.create([acl, denial])
+  const first = await preview('DELETE acls', denial)
+  expect([first.effects, first.warnings]).toEqual([['Deletes the ACL. Other ACLs still allow this.'], []])
+  await acls.delete({ ...acl, permission: 'allow' })
+  expect(await first.confirm()).toMatchObject(STALE)
+  const second = await preview('DELETE acls', denial)
+  expect(second.warnings).toEqual([expect.stringContaining('allow.everyone.if.no.acl.found')])
+  expect(await second.confirm()).toEqual({})
+  expect([await acls.list(), (await preview('DELETE acls', denial)).token]).toEqual([[], null])
+})
+
+it('does not drop a stream that was replaced after the preview', async () => {
+  await using server = await startKafka({ topics: ['a', 'b'], sql: true })
+  const url = await serveConsole(server.bootstrapServers, undefined, undefined, undefined, {}, { sql: server.sqlUrl })
+  const run = (statements: string) => send(url, 'POST sql', { statements })
+  const create = (topic: string) => run(`create stream s (n int) with (kafka_topic = '${topic}', format = 'json')`)
+  await create('a')
+  const first = await previewAt(url)('DELETE sql/sources/S')
+  expect(first.effects).toEqual(['Drops the stream. The topic a and its records are kept.'])
+  await run('drop stream s')
+  await create('b')
+  expect(await first.confirm()).toMatchObject(STALE)
+  expect(await (await previewAt(url)('DELETE sql/sources/S')).confirm()).toEqual({})
+  expect(await (await fetch(`${url}/api/sql`)).json()).toMatchObject({ sources: [] })
+})
+
+it('gives a recreated topic neither the owner nor the filters of its predecessor', async () => {
+  const { url, kafka } = await setUp()
+  const describe = async (): Promise<void> => {
+    await send(url, 'POST topics/orders/catalog', { owner: 'shop', description: '', tags: ['eu'] })
+    await send(url, 'POST topics/orders/filters', { name: 'big', filter: 'total > 5' })
+  }
+  const inherited = async () => [
+    [...(await readCatalog(kafka))],
+    await (await fetch(`${url}/api/topics/orders/filters`)).json(),
+  ]
+  await describe()
+  await send(url, 'DELETE topics/orders', {})
+  await kafka.admin().topics.create({ name: 'orders' })
+  expect(await inherited()).toEqual([[], { filters: [], problem: null }])
+  await describe()
+  await kafka.admin().topics.delete('orders')
+  await send(url, 'POST topics', { name: 'orders' })
+  expect(await inherited()).toEqual([[], { filters: [], problem: null }])
 })

@@ -41,8 +41,3 @@ function tokenOf({ path, body }: Call, route: Route, { basis, confirmation = nul
     value?.constructor === Object ? Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)) : value
   return [hash('sha256', JSON.stringify([request, basis, confirmation, ends], sorted), 'base64url'), ...ends].join('.')
 }
-
-/** `1,819 records`. A plan never rounds. */
-export function countOf(amount: number, noun: string): string {
-  return `${amount.toLocaleString('en')} ${noun}${amount === 1 ? '' : 's'}`
-}

@@ -47,6 +47,7 @@ it('reserves a stream over an internal topic for admins', async () => {
   for (const statements of ['describe Settings', 'select * from settings', 'drop stream settings delete topic']) {
     expect(await editor('POST', 'sql', { statements, mayDelete: true }), statements).toContain('ROLE_REQUIRED')
   }
+  expect(await editor('DELETE', 'sql/sources/SETTINGS')).toContain('ROLE_REQUIRED')
   expect(await editor('GET', 'sql/columns?source=settings')).toContain('ROLE_REQUIRED')
   expect(await editor('POST', 'sql', declare('people', 'customers'))).not.toContain('error')
   expect(await editor('GET', 'sql/columns?source=people')).toContain('"ID"')

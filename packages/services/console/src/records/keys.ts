@@ -3,6 +3,7 @@ import { SCHEMAS_TOPIC } from '@ottla/base/system-topics'
 import { KafkaError } from '@ottla/client'
 import {
   type CheckedWrite,
+  findOrderConflict,
   findWriteConflict,
   inspectStoredRecords,
   type StoredRecords,
@@ -56,7 +57,7 @@ export async function refuseConflicts(call: Call, topic: string, writes: readonl
   if (writes.every(isExplicit)) return
   const stored = await inspect(call, topic)
   for (const write of writes) {
-    const conflict = findWriteConflict(stored, write)
+    const conflict = findWriteConflict(stored, write) ?? findOrderConflict(stored, write)
     if (conflict === null) continue
     const [code, remedy] = REFUSALS[conflict.kind]
     throw new ApiError(400, code, `In ${topic}, ${conflict.problem}. ${remedy}`)

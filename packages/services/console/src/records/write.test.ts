@@ -1,3 +1,4 @@
+import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { WholeRecord, WrittenRecords } from '../record-types.ts'
@@ -109,4 +110,20 @@ it('refuses a deeply nested request with 400', async () => {
   const body = `{"value":"a","other":${'['.repeat(100_000)}${']'.repeat(100_000)}}`
   const headers = { 'content-type': 'application/json' }
   expect((await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })).status).toBe(400)
+})
+
+it('does not split a key that another partitioner has placed, unless the user chooses the partition', async () => {
+  const { url, kafka } = await openConsole([{ name: 'clicks', partitions: 6 }])
+  const keys = Array.from({ length: 40 }, (_, id) => `user-${id}`)
+  await kafka.producer().sendBatch(
+    'clicks',
+    keys.map((key) => ({ key, value: 'a', partition: crc32(key) % 6 })),
+  )
+  const write = async (body: object): Promise<unknown> => {
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    return await (await fetch(`${url}/api/topics/clicks/records`, request)).json()
+  }
+  expect(await write({ key: 'user-1', value: 'b' })).toMatchObject({ error: { code: 'UNKNOWN_PARTITIONER' } })
+  expect(await write({ key: 'user-1', value: 'b', partition: 2 })).toMatchObject({ records: 1 })
+  expect(await write({ value: 'b' })).toMatchObject({ records: 1 })
 })

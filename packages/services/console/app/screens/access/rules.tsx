@@ -4,7 +4,7 @@ import type { AclList, AclRow } from '../../../src/api-types.ts'
 import { Action, ActionLink } from '../../components/action.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
-import { callApi } from '../../state/api.ts'
+import { previewDeletion } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
 import { describeAcl, describePermission, describeResource, userLabel } from './labels.ts'
@@ -34,11 +34,9 @@ function Permission({ acl }: { readonly acl: AclRow }): VNode {
 }
 
 function DeleteAclButton({ acl }: { readonly acl: AclRow }): VNode {
-  const run = async (): Promise<void> => {
-    await callApi('/api/acls', { method: 'DELETE', body: acl })
-  }
+  const plan = previewDeletion('/api/acls', acl)
   return (
-    <Action label="Delete" permission="administer" kind="small" title="Delete this ACL?" run={run}>
+    <Action label="Delete" permission="administer" kind="small" title="Delete this ACL?" plan={plan}>
       <p>{describeAcl(acl)}.</p>
     </Action>
   )

@@ -5,8 +5,8 @@ import { Action } from '../../components/action.tsx'
 import { FilterInput, pageFilter } from '../../components/filter.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { callApi } from '../../state/api.ts'
+import { previewDeletion } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
-import { overview } from '../../state/overview.ts'
 import { AccessFailure, AccessHeader } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
@@ -32,9 +32,7 @@ const columns: readonly Column<UserRow>[] = [
 ]
 
 function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
-  const remove = async (): Promise<void> => {
-    await callApi(`/api/users/${encodeURIComponent(name)}`, { method: 'DELETE', body: {} })
-  }
+  const plan = previewDeletion(`/api/users/${encodeURIComponent(name)}`)
   return (
     <>
       <Action
@@ -47,10 +45,7 @@ function UserActions({ user: { name } }: { readonly user: UserRow }): VNode {
         <PasswordField />
         <p>Existing connections stay open. Clients need the new password when they reconnect.</p>
       </Action>{' '}
-      <Action label="Delete" permission="administer" kind="small" title={`Delete the user ${name}?`} run={remove}>
-        <p>{name} will no longer be able to log in. The ACLs remain, and apply to any new user with this name.</p>
-        {overview.value.data?.user === `User:${name}` && <p class="warn-text">You are logged in as this user.</p>}
-      </Action>
+      <Action label="Delete" permission="administer" kind="small" title={`Delete the user ${name}?`} plan={plan} />
     </>
   )
 }

@@ -12,6 +12,7 @@ import { Title } from '../../components/title.tsx'
 import { TopicLinks } from '../../components/topic-links.tsx'
 import { capitalize, formatBytes, formatCount, formatExact, formatRate } from '../../format.ts'
 import { callApi } from '../../state/api.ts'
+import { previewDeletion } from '../../state/change.ts'
 import { useLive } from '../../state/live.ts'
 import { navigate } from '../../state/route.ts'
 import { SettingsTable } from '../settings/table.tsx'
@@ -76,7 +77,7 @@ export function ConnectorSettings({ name }: { readonly name: string }): VNode {
   )
 }
 
-const STATE_CLASSES: Readonly<Record<string, string>> = { running: 'ok', failed: 'bad' }
+const STATE_CLASSES: Readonly<Record<string, string>> = { running: 'ok', retrying: 'warn', failed: 'bad' }
 
 const taskColumns: readonly Column<ConnectorTaskRow>[] = [
   { id: 'task', head: 'Task', cell: ({ id }) => id },
@@ -206,14 +207,16 @@ function Actions({
   const change = (action: string) => async (): Promise<void> => {
     await callApi(path, { method: 'POST', body: { do: action } })
   }
-  const remove = async (): Promise<void> => {
-    await callApi(path, { method: 'DELETE', body: {} })
-    navigate('/connectors')
-  }
   const isPausedOrStopped = status === 'paused' || status === 'stopped'
   return (
     <span class="bar">
-      <Action label="Delete" permission="administer" title={`Delete the connector ${name}`} run={remove}>
+      <Action
+        label="Delete"
+        permission="administer"
+        title={`Delete the connector ${name}`}
+        plan={previewDeletion(path)}
+        done={() => navigate('/connectors')}
+      >
         <p>Its topics and records are kept. A new connector with the same name resumes from the same offsets.</p>
         {slot !== null && (
           <>

@@ -76,7 +76,7 @@ export function Connectors(): VNode {
       {errors.map((text) => (
         <FailureNotice key={text} text={text} />
       ))}
-      {failed.length > 0 && <FailedConnectors connectors={failed} />}
+      <FailedConnectors all={connectors ?? []} />
       {connectors?.length === 0 && (
         <section class="empty">
           <h2>No connectors yet</h2>
@@ -98,14 +98,16 @@ export function Connectors(): VNode {
 
 const MAX_SHOWN_FAILURES = 5
 
-function FailedConnectors({ connectors }: { readonly connectors: readonly ConnectorRow[] }): VNode {
+function FailedConnectors({ all }: { readonly all: readonly ConnectorRow[] }): VNode | null {
+  const connectors = ['failed', 'retrying'].flatMap((state) => all.filter(({ status }) => status === state))
+  if (connectors.length === 0) return null
   return (
     <section aria-labelledby="failed">
       <h2 id="failed">Needs attention</h2>
       <ul class="todo">
-        {connectors.slice(0, MAX_SHOWN_FAILURES).map(({ name, kind, reason }) => (
+        {connectors.slice(0, MAX_SHOWN_FAILURES).map(({ name, kind, status, reason }) => (
           <li key={name}>
-            <span class="is bad">Failed</span>
+            {status === 'failed' ? <span class="is bad">Failed</span> : <span class="is warn">Retrying</span>}
             <span>
               <span class="name">{name}</span>: {reason}
             </span>

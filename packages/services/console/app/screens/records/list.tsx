@@ -233,14 +233,15 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'selectedPosition'>
 function ResultCount({ search, isLive }: { readonly search: SearchState; readonly isLive: boolean }): VNode {
   const { records, searched, perSecond, skipped, isRunning, next } = search
   const isFiltered = queryParam('filter') !== ''
-  const hasMore = next !== '' && !isLive && records.length > 0
+  const isBlind = isFiltered && isIncomplete(search)
+  const hasMore = isBlind || (next !== '' && !isLive && records.length > 0)
   const found = `${formatCount(records.length)}${hasMore ? '+' : ''}`
   const noun = isFiltered ? { one: 'match', many: 'matches' } : { one: 'record', many: 'records' }
   const word = records.length === 1 && !hasMore ? noun.one : noun.many
   return (
     <p role="status">
       <b>
-        {found} {word}
+        {isBlind && records.length === 0 ? 'Unknown number of' : found} {word}
       </b>{' '}
       {isFiltered && (
         <span class="soft" title={formatExact(searched)}>
@@ -253,13 +254,13 @@ function ResultCount({ search, isLive }: { readonly search: SearchState; readonl
   )
 }
 
-function EmptyState({
-  search: { searched, next },
-  isLive,
-}: {
-  readonly search: SearchState
-  readonly isLive: boolean
-}): VNode {
+/** True if the filter could not see the contents of some records, as when the registry is down. */
+function isIncomplete({ undecoded, maskFailure }: SearchState): boolean {
+  return undecoded !== null || maskFailure !== null
+}
+
+function EmptyState({ search, isLive }: { readonly search: SearchState; readonly isLive: boolean }): VNode {
+  const { searched, next } = search
   if (isLive) {
     return (
       <section class="empty">
@@ -268,6 +269,7 @@ function EmptyState({
       </section>
     )
   }
+  if (isIncomplete(search)) return <p class="more">The filter could not read every record, so some may match.</p>
   if (next !== '') return <p class="more">Nothing found so far.</p>
   const isWhole = ['start', 'partition', 'isolation'].every((parameter) => queryParam(parameter) === '')
   const none = `No ${isCommitted() ? 'committed ' : ''}records${queryParam('start') + queryParam('partition') === '' ? '' : ' from this position'}`

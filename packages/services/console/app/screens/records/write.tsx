@@ -70,7 +70,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   const url = from === '' ? null : `${path}/${from.replace(':', '/')}?whole=1${unmaskParameter('&')}`
   const { data: record, error } = useLive<WholeRecord>(url, 'never')
   const source = record && isTombstone ? asTombstone(record) : record
-  const isMasked = source?.key?.isMasked === true || source?.value?.isMasked === true
+  const isMasked = source !== null && [source.key, source.value].some((part) => part?.isMasked)
   const copy = source && !isMasked ? draftOf(source, isTombstone ? null : copyDeadLetter(name, source)) : null
   const draft = from === '' ? EMPTY_DRAFT : copy
   return (

@@ -25,17 +25,19 @@ interface SettingsProps {
 }
 
 export function SettingsTable({ path, hasCategories = false, nameFilter }: SettingsProps): VNode {
-  const { data, error } = useLive<Settings>(path, path.startsWith('/api/connectors/') ? 'sparingly' : 'often')
+  // A worker describes a connector's settings by validating them, which may connect to its database.
+  const { data, error } = useLive<Settings>(path, path.startsWith('/api/connectors/') ? 'after changes' : 'often')
   const permission = /^\/api\/(?:topics|groups)\//.test(path) ? 'write' : 'administer'
   const change = (body: object): Promise<PlannedChange> => previewChange(path, { method: 'PATCH', body })
   const all = data && data.entries.filter(({ name }) => nameFilter?.test(name) ?? true)
   const onlyChanged = queryParam('show') === 'changed'
   const isSelected = pageFilter()
   const shown =
-    all?.filter(
+    all &&
+    all.filter(
       (setting) =>
         (!onlyChanged || isChanged(setting)) && isSelected(setting.name, hasCategories ? categoryOf(setting.name) : ''),
-    ) ?? null
+    )
   if (error !== null && data === null) return <FailureNotice text={error} />
   return (
     <>
@@ -54,8 +56,8 @@ export function SettingsTable({ path, hasCategories = false, nameFilter }: Setti
           label="Settings to show"
           name="show"
           options={[
-            { id: '', label: 'All', amount: all?.length ?? null },
-            { id: 'changed', label: 'Changed', amount: all?.filter(isChanged).length ?? null },
+            { id: '', label: 'All', amount: all && all.length },
+            { id: 'changed', label: 'Changed', amount: all && all.filter(isChanged).length },
           ]}
         />
         {all?.some(({ origin }) => origin === 'connector') && <EditConfiguration settings={all} preview={change} />}

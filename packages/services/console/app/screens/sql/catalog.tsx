@@ -6,6 +6,7 @@ import { Action } from '../../components/action.tsx'
 import { TimeLag } from '../../components/lag.tsx'
 import { type Column, Table } from '../../components/table.tsx'
 import { formatCount, formatRate } from '../../format.ts'
+import { previewDeletion } from '../../state/change.ts'
 import { readLines } from '../../state/lines.ts'
 
 const topicLinks = (topics: readonly string[]): VNode[] =>
@@ -25,12 +26,9 @@ async function execute(statements: string): Promise<void> {
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 const controlQuery = (action: string, id: string): Promise<void> => execute(`${action} ${quoted(id)}`)
 
-function Drop({ name, kind, topic }: SqlSourceRow): VNode {
-  return (
-    <Action label="Drop" kind="small" title={`Drop ${name}`} run={() => execute(`drop ${kind} ${quoted(name)}`)}>
-      <p>The topic {topic} and its records are kept.</p>
-    </Action>
-  )
+function Drop({ name }: SqlSourceRow): VNode {
+  const plan = previewDeletion(`/api/sql/sources/${encodeURIComponent(name)}`)
+  return <Action label="Drop" kind="small" title={`Drop ${name}`} plan={plan} />
 }
 
 /** A query that keeps up is only a few commits behind. */

@@ -63,8 +63,7 @@ export function buildChart(result: SqlResult, measure: string): BarChart | LineC
   )
   const keys = dimensions.filter(({ isKey }) => isKey)
   const labelIndexes = (keys.length > 0 ? keys : dimensions).map((column) => columns.indexOf(column))
-  // A number that is computed from a key, such as the start of a bucket, is not declared as one.
-  if (labelIndexes.length === 0 && isTable && axis === null && rows.length > 1 && measureIndex > 0) labelIndexes.push(0)
+  if (labelIndexes.length === 0 && hasComputedKey(result, axis, measureIndex)) labelIndexes.push(0)
   const points = rows.map((row, index): Point => {
     const value = Number(row[measureIndex] ?? Number.NaN)
     return {
@@ -97,6 +96,11 @@ export function buildChart(result: SqlResult, measure: string): BarChart | LineC
     totalSeries: groups.size,
     ...alignSeries(largestGroups(groups), isWindowed),
   }
+}
+
+/** A number that is computed from a key, such as the start of a bucket, is not declared as one. */
+function hasComputedKey({ isTable, rows }: SqlResult, axis: TimeColumn | null, measureIndex: number): boolean {
+  return axis === null && isTable && rows.length > 1 && measureIndex > 0
 }
 
 function comparesGroups({ isTable, rows }: SqlResult, axis: TimeColumn | null, points: readonly Point[]): boolean {

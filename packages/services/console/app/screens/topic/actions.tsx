@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import type { TopicRow } from '../../../src/api-types.ts'
 import { Action, ActionLink } from '../../components/action.tsx'
 import { callApi } from '../../state/api.ts'
-import { previewChange } from '../../state/change.ts'
+import { previewDeletion } from '../../state/change.ts'
 import { navigate } from '../../state/route.ts'
 import { PurgeTopic } from './purge.tsx'
 
@@ -14,7 +14,7 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
   const addPartitions = async (fields: FormData): Promise<void> => {
     await callApi(path, { method: 'PATCH', body: { partitions: fields.get('partitions') as string } })
   }
-  const plan = () => previewChange(path, { method: 'DELETE', body: {} })
+  const plan = previewDeletion(path)
   const deletion = (
     <Action label="Delete" title={`Delete the topic ${name}`} plan={plan} done={() => navigate('/topics')}>
       <p>This cannot be undone.</p>
