@@ -348,6 +348,7 @@ export const stages: readonly Stage[] = [
   interop('console/current', 40, { covers: ['packages/services/console/app/'], isNightly: true }),
   interop('console/editor', 30, { covers: ['packages/services/console/'] }),
   interop('console/layout', 90, { requiredBy: ['packages/services/console/app/', STYLES] }),
+  interop('console/sequences', 400, { covers: ['packages/services/console/'], isNightly: true }),
   interop('console/sql', 40, { requiredBy: [...SQL, 'packages/services/console/'] }),
   interop('gateway/brokers', 40, { requiredBy: GATEWAY }),
   interop('gateway/browser', 30, { requiredBy: [...GATEWAY, 'packages/clients/web/', 'examples/live-page/'] }),

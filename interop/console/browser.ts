@@ -17,6 +17,7 @@ export interface Locator {
   getByText: Page['getByText']
   getByLabel: Page['getByLabel']
   click(): Promise<void>
+  dblclick(): Promise<void>
   hover(): Promise<void>
   allInnerTexts(): Promise<string[]>
   fill(text: string): Promise<void>

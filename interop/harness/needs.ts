@@ -83,6 +83,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'console/current': ['npm', 'chromium'],
   'console/editor': ['npm', 'chromium'],
   'console/layout': ['npm', 'chromium'],
+  'console/sequences': ['kafka', 'npm', 'chromium'],
   'console/sql': ['npm', 'chromium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'gateway/browser': ['npm', 'chromium'],

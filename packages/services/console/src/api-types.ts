@@ -208,6 +208,8 @@ export interface ApiFailure {
 
 export interface TopicPage {
   readonly time: number
+  /** Distinguishes the topic from an earlier one with the same name. */
+  readonly topicId: string
   readonly topic: TopicRow
   readonly parts: readonly PartitionRow[]
   /** How far each group is behind in this topic. */

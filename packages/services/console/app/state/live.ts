@@ -5,13 +5,16 @@ import { timeOfDay } from '../format.ts'
 import { CallError, callApi, errorCodeOf, queries } from './api.ts'
 
 export interface Live<T> {
-  /** null until the first response. Stays when a later call fails, unless the object is gone. */
+  /** null until the first response. Stays when a later call fails, unless the object or its service is gone. */
   readonly data: T | null
   /** The failure of the last call. It says how old `data` is. */
   readonly error: string | null
   /** The API's code for `error`. */
   readonly errorCode?: string
 }
+
+/** What these services last reported, such as a running task, is unlikely to be true any more. */
+const DEAD_SERVICE: ReadonlySet<string> = new Set(['NO_WORKER', 'NO_SQL_SERVER'])
 
 /** A failure is a result too, because the library would forget it during the next attempt. */
 interface Loaded<T> extends Live<T> {
@@ -39,7 +42,7 @@ export function observe<T>(path: string | null, refresh: Refresh = 'often'): Que
     const loaded = await callApi<T>(path!, { signal }).then(
       (data) => ({ data, error: null, loadedAt: Date.now() }),
       (error: Error) => {
-        const isGone = error instanceof CallError && error.isNotFound
+        const isGone = (error instanceof CallError && error.isNotFound) || DEAD_SERVICE.has(errorCodeOf(error))
         const { data = null, loadedAt = 0 } = (isGone ? null : queries.getQueryData<Loaded<T>>(queryKey)) ?? {}
         const stale = `Showing data from ${timeOfDay(loadedAt)}. The update failed: ${error.message}`
         return { data, error: data === null ? error.message : stale, errorCode: errorCodeOf(error), loadedAt }

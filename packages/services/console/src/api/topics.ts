@@ -166,6 +166,7 @@ async function topicPage(call: Call): Promise<TopicPage> {
   })
   return {
     time: snapshot.time,
+    topicId: topic.info.id,
     topic: topicRow(topic, snapshot, watcher),
     parts: partitionRows(topic, snapshot, watcher),
     readers,

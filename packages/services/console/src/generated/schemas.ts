@@ -767,6 +767,10 @@ export const schemas: Readonly<Record<string, object>> = {
       "time": {
         "type": "number"
       },
+      "topicId": {
+        "type": "string",
+        "description": "Distinguishes the topic from an earlier one with the same name."
+      },
       "topic": {
         "$ref": "#/components/schemas/TopicRow"
       },
@@ -800,6 +804,7 @@ export const schemas: Readonly<Record<string, object>> = {
     },
     "required": [
       "time",
+      "topicId",
       "topic",
       "parts",
       "readers",
