@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { RegistryClient } from '@ottla/schema'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { seed, sized } from '../harness/options.ts'
-import { killChild } from '../harness/process.ts'
+import { killChild, until } from '../harness/process.ts'
 import { Seeded } from '../storage/faults/schedule.ts'
 import { type Page, send } from './browser.ts'
 import { ACTIONS } from './sequences/actions.ts'
@@ -20,7 +20,7 @@ describe.each(['Ottla', 'Apache Kafka'] as const)('%s', (server) => {
   beforeAll(async () => {
     world = await startWorld(stack, server)
     await world.kafka.admin().topics.create(TOPICS.map((name) => ({ name, partitions: 2 })))
-    await expect.poll(async () => Object.keys((await readFacts(world.kafka)).topics), WAIT).toHaveLength(TOPICS.length)
+    await until('the topics', WAIT.timeout, async () => (await readFacts(world.kafka)).topics[TOPICS.at(-1)!])
   })
   afterAll(() => stack.disposeAsync())
 

@@ -68,7 +68,7 @@ it.each<[string, (port: number) => unknown]>([
   expect(health.code).toBe(0)
   expect(health.out).toContain('all brokers respond')
   expect(health.err).toMatch(/Not checked: controllers .*, disks .*, hidden topics /)
-  expect(health.out).toContain('every visible partition')
+  expect(health.out).toMatch(/^partly checked: every visible partition/)
   expect((await run('acl', 'ls')).err).toContain('DescribeAcls')
 
   const url = await serveConsole(cluster.bootstrapServers)
@@ -86,6 +86,7 @@ it('does not call a cluster healthy if a check that it offers has failed', async
   vi.spyOn(Object.getPrototypeOf(groups) as typeof groups, 'list').mockRejectedValue(failure)
   const health = await run('cluster', 'health')
   expect(health.out).toMatch(/groups +not checked +.*the coordinator is not available/)
+  expect(health.err).toContain('health unknown: 1 check could not run')
   expect(health.code).not.toBe(0)
 })
 

@@ -128,8 +128,8 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
   if (skipped.size > 0) printNote(`Not checked: ${[...skipped].sort().join(', ')}.`)
   if (output === 'table' && problems.length === 0) {
     const nodes = skipped.size === 0 ? 'all brokers and controllers respond' : 'all brokers respond'
-    const partition = skipped.size === 0 ? 'partition' : 'visible partition'
-    print(`healthy: every ${partition} has a leader and all its replicas, and ${nodes}\n`)
+    const verdict = skipped.size === 0 ? 'healthy: every' : 'partly checked: every visible'
+    print(`${verdict} partition has a leader and all its replicas, and ${nodes}\n`)
     return
   }
   printRows(output === 'table' ? collapseProblems(problems) : problems, output, {
@@ -137,9 +137,13 @@ async function printHealth(kafka: Kafka, { output }: Options): Promise<void> {
     PROBLEM: (row) => row.problem,
     DETAILS: (row) => row.details,
   })
-  if (problems.length > 0) {
-    throw new CliError(`not healthy: ${pluralize(problems.length, 'problem')}`, { exitCode: UNHEALTHY_EXIT_CODE })
-  }
+  if (problems.length === 0) return
+  const found = problems.filter(({ problem }) => problem !== 'not checked')
+  const verdict =
+    found.length > 0
+      ? `not healthy: ${pluralize(found.length, 'problem')}`
+      : `health unknown: ${pluralize(problems.length, 'check')} could not run`
+  throw new CliError(verdict, { exitCode: UNHEALTHY_EXIT_CODE })
 }
 
 async function groupProblems(kafka: Kafka, skipped: Set<string>): Promise<HealthProblem[]> {
