@@ -81,3 +81,15 @@ test('a chart labels its bars with a computed key', async () => {
   }
   await check('chart')
 })
+
+test("a form's error appears beside its button", async () => {
+  await admin.topics.create({ name: 'taken' })
+  await page.setViewportSize({ width: 390, height: 500 })
+  await page.goto('/create-topic?name=taken')
+  await page.getByRole('button', { name: 'Create topic' }).click()
+  await page.getByText('already exists').waitFor()
+  await check('form-error')
+  const top = await page.evaluate<number>(`document.querySelector('.notice').getBoundingClientRect().top`)
+  expect(top).toBeGreaterThan(0)
+  expect(top).toBeLessThan(500)
+})

@@ -79,7 +79,6 @@ export function CreateTopic(): VNode {
       <div class="head">
         <h1>Create a topic</h1>
       </div>
-      {error.value !== null && <FailureNotice text={error.value} />}
       <form class="form" onSubmit={submit}>
         <NameField name={name} />
         <label class="line">
@@ -108,6 +107,7 @@ export function CreateTopic(): VNode {
           ))}
         </fieldset>
         <AdvancedSettings replicas={replicas} />
+        {error.value !== null && <FailureNotice text={error.value} />}
         <p class="bar">
           <button class="button main">Create topic</button>
           <a class="button quiet" href="/topics">

@@ -52,7 +52,6 @@ export function AddAcls(): VNode {
       <div class="head">
         <h1>Add a permission</h1>
       </div>
-      {error.value !== null && <FailureNotice text={error.value} />}
       <form class="form" onSubmit={submit}>
         <TextField name="user" label="User" />
         <fieldset>
@@ -86,6 +85,7 @@ export function AddAcls(): VNode {
             ))}
           </ul>
         </div>
+        {error.value !== null && <FailureNotice text={error.value} />}
         <p class="bar">
           <button class="button main">Add permission</button>
           <a class="button quiet" href="/access">

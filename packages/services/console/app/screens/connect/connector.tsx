@@ -171,7 +171,7 @@ function Summary({
       <TopicLinks verb={type === 'sink' ? 'reads' : 'writes'} topics={topics} />
       {perSecond !== null && (
         <span>
-          <b>{formatRate(perSecond)}</b> records/s
+          <b>{formatRate(perSecond)}</b> records/s{type === 'source' && ' in its topics, from all producers'}
         </span>
       )}
       {slot !== null && slot.retainedBytes !== null && (

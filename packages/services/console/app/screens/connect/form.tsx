@@ -118,7 +118,6 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       {error.value !== null && fields.value === null && (
         <ConnectFailure text={error.value.message} code={errorCodeOf(error.value)} />
       )}
-      {failure !== undefined && fields.value !== null && <FailureNotice text={failure} />}
       {fields.value === null && <Loading error={error.value} />}
       {fields.value !== null && (
         <>
@@ -129,6 +128,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
               <summary>{others.length} other settings</summary>
               <div class="form">{others.map(show)}</div>
             </details>
+            {failure !== undefined && <FailureNotice text={failure} />}
             <p class="bar">
               <button class="button main">Create connector</button>
               <a class="button quiet" href="/connectors">

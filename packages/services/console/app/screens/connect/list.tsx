@@ -40,7 +40,8 @@ const columns: readonly Column<ConnectorRow>[] = [
     head: 'Records/s',
     kind: 'n wide',
     sortKey: ({ perSecond }) => perSecond,
-    cell: ({ perSecond }) => formatRate(perSecond),
+    // A source's rate is that of its topics, which other producers may share.
+    cell: ({ type, perSecond }) => `${type === 'source' && perSecond ? '≤ ' : ''}${formatRate(perSecond)}`,
   },
   {
     id: 'behind',
