@@ -73,13 +73,9 @@ export async function expectShown(page: Page, { topics, locked }: Facts): Promis
       sum(ends.map((end, partition) => end - Math.max(committed![partition]!, starts[partition]!)))
     const lags = all.flatMap(([group, facts]) => (facts.committed ? [[group, String(lagOf(facts))] as const] : []))
     // A group outlives the offsets of a deleted topic.
-    const shown = async () => Object.entries(await readColumn(page, '/^Lag(?!,)/'))
-    await expect
-      .poll(
-        async () => (await shown()).filter(([group, lag]) => topics[group]?.committed || /[1-9]/.test(lag)).sort(),
-        WAIT,
-      )
-      .toEqual(lags.sort())
+    const isRelevant = ([group, lag]: [string, string]) => topics[group]?.committed || /[1-9]/.test(lag)
+    const shown = async () => Object.entries(await readColumn(page, '/^Lag(?!,)/')).filter(isRelevant)
+    await expect.poll(async () => Object.fromEntries(await shown()), WAIT).toEqual(Object.fromEntries(lags))
   } else if (section === 'topics' && name === undefined) {
     await expectColumn(
       '/^Records/',

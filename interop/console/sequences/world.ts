@@ -26,7 +26,11 @@ export interface World {
   readonly errors: string[]
 }
 
-export const ACCOUNT = { principal: `User:${USER.username}`, host: '*', pattern: 'literal' } as const
+export const ACCOUNT: Pick<Acl, 'principal' | 'host' | 'pattern'> = {
+  principal: `User:${USER.username}`,
+  host: '*',
+  pattern: 'literal',
+}
 
 const GRANTS = (
   [
