@@ -78,7 +78,7 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
     await fill(
       topic,
       (id) => Buffer.from(`user-${id}`),
-      () => (partition + 1) % PARTITIONS,
+      (key, count) => (partitionOfKey(key, count) + Number(String(key) === 'user-17')) % count,
     )
     await writers[tool](topic, 'user-17', 'b')
     expect(await kafka.admin().offsets.list({ topic, partition }, 'end')).toMatchObject([{ offset: 1 }])
