@@ -45,7 +45,7 @@ export async function gateway(work: string, pairs: number, out: string): Promise
     '',
     `- Memory in MB with 10,000 listeners that have each received ${EVENTS} events (goal: at most 300): ${spread(runs.map((one) => one.megabytes))}`,
     `- Produce requests a second, with one record each, on ${SENDERS} connections: ${spread(runs.map((one) => one.own))}`,
-    `- The same rate as a percentage of a bare Node server (goal: 50): ${spread(runs.map((one) => (100 * one.own) / one.bare))}`,
+    `- The same rate as a percentage of a bare Node server (goal: 60): ${spread(runs.map((one) => (100 * one.own) / one.bare))}`,
   ])
 }
 

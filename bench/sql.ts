@@ -225,7 +225,7 @@ async function compareWithJava(kafka: Kafka, queries: readonly string[]): Promis
     })
     const common = { what: QUERIES[name]!.title, goal: null }
     rows.push(
-      { ...common, policy: 'bids a second', better: 'more', ...both(({ rate }) => rate) },
+      { ...common, policy: 'bids a second', better: 'more', goal: 1.5, ...both(({ rate }) => rate) },
       { ...common, policy: 'CPU seconds', better: 'less', ...both(({ cpuSeconds }) => cpuSeconds) },
     )
   }

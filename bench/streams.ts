@@ -55,9 +55,9 @@ function rate(what: string, name: string, records: number, goal: number): Progra
 const rates = [
   rate('filter', 'filter', MANY, 1),
   ...['', '-json', '-avro'].flatMap((format) => [
-    rate('count by key', `count${format}`, LEFT, 1.2),
-    rate('count in windows of a minute', `window${format}`, LEFT, 1.2),
-    rate('join of two streams', `join${format}`, LEFT + RIGHT, 1.2),
+    rate('count by key', `count${format}`, LEFT, 2),
+    rate('count in windows of a minute', `window${format}`, LEFT, 2),
+    rate('join of two streams', `join${format}`, LEFT + RIGHT, 2),
   ]),
 ]
 const restore: Program = {

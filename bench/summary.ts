@@ -370,6 +370,6 @@ You need Linux, Java 25, Maven 3.10, Go 1.27, GCC 16, about 40 GB of free disk s
 npm run bench
 \`\`\`
 
-[The benchmark's README](../../bench/README.md) lists its options. [More results](../../bench/results.md) cover startup, failover, clients, Streams, transactions and tiered storage.
+[The benchmark's README](../../bench/README.md) lists its options. [More results](../../bench/results.md) cover [every interface beside its peer](../../bench/results.md#interfaces), startup, failover, clients, Streams, transactions and tiered storage.
 `
 }
