@@ -80,8 +80,11 @@ describe.each(['console', 'cli'] as const)('a key from the %s', { timeout: 60_00
       (id) => Buffer.from(`user-${id}`),
       (key, count) => (partitionOfKey(key, count) + Number(String(key) === 'user-17')) % count,
     )
+    const endOffset = async (): Promise<number> =>
+      (await kafka.admin().offsets.list({ topic, partition }, 'end'))[0]!.offset
+    const before = await endOffset()
     await writers[tool](topic, 'user-17', 'b')
-    expect(await kafka.admin().offsets.list({ topic, partition }, 'end')).toMatchObject([{ offset: 1 }])
+    expect(await endOffset()).toBe(before + 1)
   })
 
   it('is refused for a tombstone if the oldest keys have another schema version', async () => {

@@ -83,12 +83,8 @@ async function refuseAssumedBinaryKey(
   [column]: readonly Column[],
   topics: TopicInspector,
 ): Promise<void> {
-  if (
-    (properties['KEY_FORMAT'] ?? properties['FORMAT']) !== undefined ||
-    column === undefined ||
-    !isNumeric(column.type)
-  )
-    return
+  const isStated = (properties['KEY_FORMAT'] ?? properties['FORMAT']) !== undefined
+  if (isStated || column === undefined || !isNumeric(column.type)) return
   const key = await topics.newestKey(topic)
   if (key === null || !isNumberText(key)) return
   throw new SqlError(
