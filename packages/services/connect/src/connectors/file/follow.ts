@@ -36,11 +36,8 @@ export async function* followLog(file: string, start: Mark, context: Context): A
   let previous = await findPrevious(file, start)
   await using _previous = { [Symbol.asyncDispose]: async () => await previous?.handle.close() }
   while (!signal.aborted) {
-    const handle = await open(allowedPath(file)).catch(nullIfMissing)
-    if (handle === null) {
-      await pause(POLL_INTERVAL_MS, signal)
-      continue
-    }
+    const handle = await openWhenCreated(file, context)
+    if (handle === null) return
     try {
       let cursor: Cursor | null = isFinished ? null : await Cursor.at(handle, mark)
       if (cursor === null) {
@@ -63,6 +60,20 @@ export async function* followLog(file: string, start: Mark, context: Context): A
       if (previous?.handle !== handle) await handle.close()
     }
   }
+}
+
+/** A wrong path looks like a log that has not been created yet, so the task status shows the wait. null if stopped. */
+async function openWhenCreated(file: string, { signal, reportRetry }: Context): Promise<FileHandle | null> {
+  for (let attempt = 0; !signal.aborted; attempt++) {
+    const handle = await open(allowedPath(file)).catch(nullIfMissing)
+    if (handle !== null) {
+      if (attempt > 0) reportRetry(null)
+      return handle
+    }
+    reportRetry(`${file} does not exist on the worker's machine`)
+    await pause(POLL_INTERVAL_MS, signal)
+  }
+  return null
 }
 
 async function findPrevious(file: string, mark: Mark): Promise<OpenLog | null> {

@@ -126,6 +126,16 @@ it('reads the lines that old workers still write to a renamed log, also after a 
   await log.expectLines('a1 b1 a2 a3 a4 c1')
 })
 
+it('says that its file does not exist, until it is created', async () => {
+  const log = new Follower('')
+  rmSync(log.file)
+  log.start()
+  await expect.poll(() => log.status, POLL).toContain('access.log does not exist')
+  writeFileSync(log.file, 'a1\n')
+  await log.expectLines('a1')
+  expect(log.status).toBeNull()
+})
+
 it('starts over after a truncation without a copy, and says that lines may be missing', async () => {
   const log = new Follower('a1\n')
   log.start()
