@@ -68,6 +68,12 @@ it('reads the values that it has written, also large ones', () => {
   expect(decodeAvro(encodeAvro(order, value), order)).toEqual({ ...value, lines: named })
 })
 
+it('lists the symbols of an enum that lacks the value', () => {
+  expect(() => encodeAvro(order, { id: 'a', state: 'LOST', lines: [], at: 0 })).toThrow(
+    'state is "LOST", but the schema expects one of NEW, PAID, SENT',
+  )
+})
+
 it('reads a long as a double if the reader wants that', () => {
   expect(decodeAvro(encodeAvro(typeOf('long'), 2n ** 60n), typeOf('long'), typeOf('double'))).toBe(2 ** 60)
 })

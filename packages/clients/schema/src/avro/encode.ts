@@ -272,7 +272,7 @@ function mismatch(type: Avro, value: unknown, path: string): TypeError {
   const wrong = type.kind === 'record' && isPlainObject(value) ? findFieldMismatch(type, value) : null
   // A nested path may contain a map key.
   if (wrong !== null) return new MismatchError(path, wrong.problem, wrong.quotesData || path !== '')
-  const expected = type.kind === 'union' ? type.branches.map(({ kind }) => kind).join(' or ') : type.kind
+  const expected = type.kind === 'union' ? type.branches.map(describeType).join(' or ') : describeType(type)
   const isWholeType = type.kind === 'int' || type.kind === 'long'
   const rule =
     isNumber(value) && isWholeType
@@ -281,6 +281,10 @@ function mismatch(type: Avro, value: unknown, path: string): TypeError {
         ? ' as an object'
         : ''
   return new MismatchError(path, `is ${describeValue(value)}, but the schema expects ${expected}${rule}`)
+}
+
+function describeType(type: Avro): string {
+  return type.kind === 'enum' ? `one of ${type.symbols.join(', ')}` : type.kind
 }
 
 function describeValue(value: unknown): string {

@@ -24,6 +24,7 @@ import { refuseProvisionalRows } from '../run/event-time.ts'
 import { resolveInputs, warnIfAggregatesHistory } from '../run/inputs.ts'
 import { localRows } from '../run/local-topology.ts'
 import { copyReader } from '../run/masking.ts'
+import { findApplications } from '../run/persistent-query.ts'
 import { defaultTopicConfigs } from '../run/retention.ts'
 import { refuseTaggedColumns } from '../run/tagged-columns.ts'
 import { reportLostTransactions, withDefaultJoinMode } from '../run/upstream.ts'
@@ -489,7 +490,10 @@ async function ensureTopic(
   }
   if (query === null) return
   if (source.value.format === 'AUTO' && (await groups.committed(query.applicationId)).length === 0) {
-    const advice = `Choose another name. If another query created it: \`ottla sql "drop ${kind} ${name} delete topic"\``
+    // `drop` finds the topic only through a query that still exists.
+    const hasQuery = (await findApplications(kafka, name)).length > 0
+    const command = hasQuery ? `sql "drop ${kind} ${name} delete topic"` : `topic delete ${name}`
+    const advice = `Choose another name, or delete the topic and its records: \`ottla ${command}\``
     throw new SqlError(`topic ${name} already exists and was not created by this query. ${advice}`)
   }
   await checkEarlierRows(query, 'KAFKA_TOPIC' in properties, environment)

@@ -50,6 +50,14 @@ it('writes results to a topic, and continues later', async () => {
   )
 }, 60_000)
 
+it('advises a command that can delete the topic of a dropped table', async () => {
+  const create = SALES.replace('sales', 'dropped')
+  await valuesAfter(create, null)
+  await expect(valuesAfter(create.replace('sum(', 'max('), null)).rejects.toThrow('"drop table dropped delete topic"')
+  await valuesAfter('drop table dropped', null)
+  await expect(valuesAfter(create, null)).rejects.toThrow('`ottla topic delete dropped`')
+}, 60_000)
+
 it('writes records that fit to a stream', async () => {
   const query = 'create stream large as select total, _partition >= 0 as known from orders where total > 5'
   expect(await valuesAfter(query, 'large')).toEqual({ 0: '{"total":10,"known":true}', 2: '{"total":7,"known":true}' })
