@@ -193,16 +193,17 @@ async function* searchByName(call: Call, isUntruncated: boolean, isInternalUse: 
     charge: searchLimit.memoryAccount(call.user, signal),
     signal,
   }
+  const after = query.get('after') ?? ''
   if (start === 'live') {
     if (isUntruncated) throw new ApiError(400, 'INVALID_REQUEST', '`start` cannot be `live` for an export')
-    yield* notes.annotate(releaseAfterSend(tail(leaders, clock, options, partition), options), filter, true)
+    yield* notes.annotate(releaseAfterSend(tail(leaders, clock, options, partition, after), options), filter, true)
     return
   }
-  const requested = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
+  const requested = { topic, start, at: query.get('at') ?? '', partition, after, isCommitted }
   const { ranges, leftOut } = await resolveRanges(leaders, watcher, requested)
   const scans = ranges.map(({ partition, position, end }) => new PartitionScan(options, partition, position, end))
   const lines = releaseAfterSend(merge(scans, leftOut, isBackwards, limit, clock), options)
-  yield* notes.annotate(lines, filter, requested.after !== '')
+  yield* notes.annotate(lines, filter, after !== '')
 }
 
 /** Timestamps need not increase with offsets, so a range is checked on each record. */

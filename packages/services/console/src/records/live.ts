@@ -4,6 +4,7 @@ import type { FoundRecords, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
 import { mergeSkipped } from './left-out.ts'
 import { PendingOutcomes } from './pending-outcomes.ts'
+import { parseCursor } from './ranges.ts'
 import { PartitionScan, type ScanOptions } from './scan.ts'
 
 const POLL_INTERVAL_MS = 250
@@ -15,9 +16,11 @@ export async function* tail(
   clock: Clock,
   options: ScanOptions,
   partition: number | null,
+  after: string,
 ): AsyncGenerator<FoundRecords> {
   const { topic, isCommitted, signal } = options
   const positions = new Map<number, number>()
+  const resumed = after === '' ? null : parseCursor(after)
   const undecided = new PendingOutcomes(leaders, options)
   let initialCount: number | null = null
   let searched = 0
@@ -31,7 +34,7 @@ export async function* tail(
     const scans: PartitionScan[] = []
     for (const [partitionId, end] of ends.offsets) {
       // All records of a partition that was added since the first poll are new.
-      const position = positions.get(partitionId) ?? (partitionId < initialCount ? end : 0)
+      const position = positions.get(partitionId) ?? resumed?.(partitionId) ?? (partitionId < initialCount ? end : 0)
       positions.set(partitionId, end)
       const begin = Math.max(position, end - MAX_RECORDS)
       skipped += begin - position
@@ -60,7 +63,7 @@ export async function* tail(
       ),
       undecoded,
       ...(scans.some((scan) => scan.isMasked) && { isMasked: true }),
-      next: '',
+      next: Array.from(positions, (position) => position.join(':')).join(','),
     }
     await sleep(clock, POLL_INTERVAL_MS)
   }

@@ -84,7 +84,7 @@ export async function resolveRanges(
 }
 
 /** `0:120,3:7` */
-function parseCursor(after: string): (partition: number) => number | null {
+export function parseCursor(after: string): (partition: number) => number | null {
   if (!/^\d+:\d+(?:,\d+:\d+)*$/.test(after)) {
     throw new ApiError(400, 'INVALID_REQUEST', '`after` must be the `next` of an earlier response')
   }

@@ -16,7 +16,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const SEARCH_PARAMETERS = ['start', 'at', 'until', 'partition', 'filter', 'columns', 'isolation']
+const SEARCH_PARAMETERS = ['start', 'at', 'until', 'partition', 'filter', 'isolation']
 const DECODING_PARAMETERS = ['keyWindow', 'unmask']
 /** Prompts for the start positions that require a value. */
 const PROMPTS = new Map([
@@ -47,7 +47,13 @@ export function Messages({ name, partitions }: MessagesProps): VNode {
     queryParam('paused') !== '' || queryParam('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
-  const control = useSearch(prompt === undefined && proto.parameters !== null ? searched : null, isLive, isReading)
+  const columns = `&columns=${encodeURIComponent(queryParam('columns'))}`
+  const control = useSearch(
+    prompt === undefined && proto.parameters !== null ? searched : null,
+    columns,
+    isLive,
+    isReading,
+  )
   const { search, loadMore, dropDeleted } = control
   useEffect(() => dropDeleted(partitions), [partitions.map(({ start }) => start).join()])
   const { records, error, reached, isRunning, maskFailure, understood } = search.value
@@ -74,7 +80,7 @@ export function Messages({ name, partitions }: MessagesProps): VNode {
             control={control}
             isLive={isLive}
             selectedPosition={chosen}
-            file={`${path}/export?${parameters.toString()}${omissionParameters(search.value)}`}
+            file={`${path}/export?${parameters.toString()}${queryParam('columns') === '' ? '' : columns}${omissionParameters(search.value)}`}
           />
         ) : (
           <div class="list">

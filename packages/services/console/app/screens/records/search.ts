@@ -65,12 +65,19 @@ const FIRST_PAGE_SIZE = 200
 const PAGE_SIZE = 5000
 
 /**
- * `path` contains every search parameter except the cursor, and null disables the search. While `isReading` returns
- * true, new records are held back so that the page does not move.
+ * `path` contains every search parameter except the cursor and `columns`, and null disables the search. While
+ * `isReading` returns true, new records are held back so that the page does not move.
  */
-export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
+export function useSearch(
+  path: string | null,
+  columns: string,
+  isLive: boolean,
+  isReading: () => boolean,
+): SearchControl {
   const search = useSignal<SearchState>(INITIAL_STATE)
   const activeController = useRef(new AbortController())
+  /** Where the live search of `path` continues. */
+  const tail = useRef({ path, next: '' })
 
   const run = async (after: string): Promise<void> => {
     const controller = new AbortController()
@@ -85,11 +92,12 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     try {
       const limit = after === '' ? FIRST_PAGE_SIZE : PAGE_SIZE
       await readLines<FoundRecords>(
-        `${path!}&limit=${limit}&after=${after}`,
+        `${path!}${columns}&limit=${limit}&after=${after}`,
         { signal: controller.signal },
         (found) => {
           const { searched, reached, skipped, next } = found
           const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
+          if (isLive) tail.current = { path, next }
           change({
             ...(isLive
               ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
@@ -97,7 +105,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
             searched: before.searched + searched,
             perSecond,
             reached,
-            skipped,
+            skipped: before.skipped + skipped,
             leftOut: mergeSkipped(before.leftOut, found.leftOut),
             undecoded: before.undecoded ?? found.undecoded,
             isMasked: search.value.isMasked || found.isMasked === true,
@@ -105,7 +113,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
             understood: found.understood ?? null,
             hasTransactions:
               search.value.hasTransactions || found.records.some((record) => record.transaction !== undefined),
-            next,
+            next: isLive ? '' : next,
           })
         },
       )
@@ -115,11 +123,31 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     }
   }
 
+  /** A new live search would not find the listed records again, so they stay, and get their columns from a second one. */
+  const changeLiveColumns = async (): Promise<void> => {
+    const listed = [...search.value.pending, ...search.value.records]
+    search.value = mapRecords(search.value, ({ fields: _, ...record }) => record)
+    void run(tail.current.next)
+    if (listed.length === 0) return
+    const starts = new Map(
+      listed.toSorted((a, b) => Number(b.offset) - Number(a.offset)).map((row) => [row.partition, row.offset]),
+    )
+    const after = Array.from(starts, (start) => start.join(':')).join(',')
+    const url = `${path!.replace('start=live', 'start=oldest')}${columns}&limit=${listed.length}&after=${after}`
+    await readLines<FoundRecords>(url, { signal: activeController.current.signal }, ({ records }) => {
+      const found = new Map(records.map((record) => [recordPosition(record), record]))
+      search.value = mapRecords(search.value, (record) => found.get(recordPosition(record)) ?? record)
+    })
+  }
+
   useEffect(() => {
+    if (tail.current.path !== path) tail.current = { path, next: '' }
     if (path === null) search.value = { ...INITIAL_STATE, isRunning: false }
-    else void run('')
+    else if (tail.current.next === '') void run('')
+    // After a failure, the cells say that they were not read.
+    else changeLiveColumns().catch(() => {})
     return () => activeController.current.abort()
-  }, [path])
+  }, [path, columns])
 
   return {
     search,
@@ -148,11 +176,14 @@ function withoutDeleted(search: SearchState, partitions: readonly PartitionRow[]
 function applyOutcomes(search: SearchState, decided: readonly RecordOutcome[]): SearchState {
   if (decided.length === 0) return search
   const states = new Map(decided.map((record) => [recordPosition(record), record.transaction]))
-  const renew = (record: RecordRow): RecordRow => {
+  return mapRecords(search, (record) => {
     const transaction = record.transaction === 'open' ? states.get(recordPosition(record)) : undefined
     return transaction === undefined ? record : { ...record, transaction }
-  }
-  return { ...search, records: search.records.map(renew), pending: search.pending.map(renew) }
+  })
+}
+
+function mapRecords(search: SearchState, change: (record: RecordRow) => RecordRow): SearchState {
+  return { ...search, records: search.records.map(change), pending: search.pending.map(change) }
 }
 
 function withNewest(
