@@ -21,6 +21,7 @@ export interface KafkaErrorDetails {
   readonly address?: string | undefined
   readonly topic?: string | undefined
   readonly partition?: number | undefined
+  readonly reason?: string
   readonly cause?: unknown
 }
 
@@ -41,6 +42,8 @@ export class KafkaError extends Error {
   readonly address: string | null
   readonly topic: string | null
   readonly partition: number | null
+  /** The problem and its solution, for people who did not make the request: without its name and the error code. */
+  readonly reason: string
 
   constructor(code: string, message: string, details: KafkaErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause })
@@ -51,6 +54,7 @@ export class KafkaError extends Error {
     this.address = details.address ?? null
     this.topic = details.topic ?? null
     this.partition = details.partition ?? null
+    this.reason = details.reason ?? message
   }
 }
 
@@ -102,8 +106,10 @@ export function brokerError(
   const code = info.code === errorCode ? info.name : `ERROR_${errorCode}`
   const mayNotWrite = details.request === 'InitProducerId' && errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
   const advice = mayNotWrite ? WRITE_ADVICE : ADVICE_BY_ERROR.get(errorCode)
-  const message = `${what} failed: ${withoutPeriod(text)} (${code}).${advice === undefined ? '' : ` ${advice}`}`
-  return new KafkaError(code, message, { ...details, errorCode, retriable: info.retriable })
+  const ending = advice === undefined ? '.' : `. ${advice}`
+  const reason = `${withoutPeriod(text)}${ending}`
+  const message = `${what} failed: ${withoutPeriod(text)} (${code})${ending}`
+  return new KafkaError(code, message, { ...details, errorCode, reason, retriable: info.retriable })
 }
 
 /** Converts errors of the network and the protocol to KafkaErrors. Returns all other errors unchanged. */

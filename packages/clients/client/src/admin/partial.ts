@@ -30,8 +30,9 @@ export class PartialError<T = unknown> extends KafkaError {
     const more = failed.size - 1
     const rest =
       more === 0 ? '' : ` ${more} more failed: ${[...failed.keys()].slice(1, MAX_NAMES_IN_MESSAGE + 1).join(', ')}`
-    const message = `${first.message}${rest}${more > MAX_NAMES_IN_MESSAGE ? ', ...' : rest === '' ? '' : '.'}`
-    super(first.code, message, {
+    const others = `${rest}${more > MAX_NAMES_IN_MESSAGE ? ', ...' : rest === '' ? '' : '.'}`
+    super(first.code, `${first.message}${others}`, {
+      reason: `${first.reason}${others}`,
       errorCode: first.errorCode,
       retriable: first.retriable,
       request: first.request ?? undefined,

@@ -37,6 +37,15 @@ export function parseType(type: ConfigType, given: string, invalid: (reason: str
   }
 }
 
+/** Rewords the message of `parseType`, from any broker or worker, for people who do not know Java's types. */
+export function inPlainWords(message: string): string {
+  return message.replace(/Not a number of type (SHORT|INT|LONG|DOUBLE)/, (_match, type: string) => {
+    if (type === 'DOUBLE') return 'Expected a number'
+    if (type === 'LONG') return 'Expected a whole number'
+    return `Expected a whole number up to ${2 ** (BITS[type === 'INT' ? 'int' : 'short'] - 1) - 1}`
+  })
+}
+
 export function between(min: number, max: number): Validator<number> {
   return (value) => {
     if (value < min) return `Value must be at least ${min}`

@@ -1,6 +1,7 @@
 /** Routes for Kafka Connect. */
 
 import { isSecretName } from '@ottla/base'
+import { inPlainWords } from '@ottla/base/config-def'
 import type { ConfigInfo } from '@ottla/client/connect-rest'
 import { replicationSlotOf } from '@ottla/client/connect-rest'
 import { jsonObject, validateInput } from '@ottla/http'
@@ -327,7 +328,9 @@ async function validateConfig(
     body,
     signal: call.signal,
   })
-  return configs.flatMap(({ definition, value }) => (definition && value ? { definition, value } : []))
+  return configs.flatMap(({ definition, value }) =>
+    definition && value ? { definition, value: { ...value, errors: value.errors.map(inPlainWords) } } : [],
+  )
 }
 
 async function fetchSettings(call: Call): Promise<Settings> {

@@ -1,6 +1,7 @@
 /** Serves the API below `/api/`, and the pages. */
 
 import type { UnderlyingDefaultSource } from 'node:stream/web'
+import { inPlainWords } from '@ottla/base/config-def'
 import { KafkaError } from '@ottla/client'
 import {
   type App,
@@ -158,7 +159,9 @@ function failureOf(error: unknown): [number, ApiFailure] {
   }
   if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
-  return [statusOf(error), { error: { code: error.code, message } }]
+  const { code, topic, reason } = error
+  const subject = topic === null || reason.includes(topic) ? '' : `Topic ${topic}: `
+  return [statusOf(error), { error: { code, message: `${subject}${inPlainWords(reason)}` } }]
 }
 
 function statusOf({ code, retriable }: KafkaError): number {

@@ -173,6 +173,17 @@ it('does not replace a password when adding a user, or add a user when changing 
   expect([await save('alice', true), await save('alice'), await save('bob')]).toEqual([{}, {}, {}])
 })
 
+it('explains a refusal without the names of the protocol', async () => {
+  const { url } = await setUp()
+  expect(await send(url, 'PATCH topics/orders/settings', { set: { 'max.message.bytes': 'big' } })).toEqual({
+    error: {
+      code: 'INVALID_CONFIG',
+      message:
+        'Topic orders: Invalid value big for configuration max.message.bytes: Expected a whole number up to 2147483647.',
+    },
+  })
+})
+
 it('refuses to replace or delete a schema version that the user has not seen', async () => {
   await using server = await startKafka()
   const connect = async () => new Kafka({ brokers: server.brokers, logger: 'error' })
