@@ -200,7 +200,7 @@ async function connectorLife({ page }: Shown): Promise<void> {
   await page.getByText('This field is required.').first().waitFor()
   const problems = await accessProblems(page, 'the form of a connector')
   await page.getByLabel('name').first().fill('lines')
-  await page.getByRole('textbox', { name: 'file', exact: true }).fill('/nothing/here.txt')
+  await page.getByRole('textbox', { name: 'file', exact: true }).fill(import.meta.filename)
   await page.getByLabel('topic').first().fill('lines')
   await page.getByText('This field is required.').first().waitFor({ state: 'detached' })
   await page.getByRole('button', { name: 'Create connector' }).click()
@@ -216,7 +216,7 @@ async function connectorLife({ page }: Shown): Promise<void> {
     await page.getByRole('table', { name: 'Tasks' }).getByText(state).waitFor()
   }
   await page.locator('main').getByRole('link', { name: 'Settings' }).click()
-  await page.getByText('/nothing/here.txt').waitFor()
+  await page.getByText(import.meta.filename).waitFor()
   await page.getByRole('button', { name: 'Delete' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
   await page.getByText('No connectors yet').waitFor()

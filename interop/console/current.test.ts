@@ -50,8 +50,13 @@ test('a paused live list keeps its records when a column is added', async () => 
   const visit = (city: string) => kafka.producer().send('visits', { key: city, value: JSON.stringify({ city }) })
   await visit('Before')
   await page.goto('/topics/visits?start=live')
-  await page.getByRole('link', { name: 'Pause' }).waitFor()
-  await page.waitForTimeout(1000)
+  // The page does not tell when the search has found the end of the topic.
+  const probe = () =>
+    kafka
+      .producer()
+      .send('visits', { value: 'probe' })
+      .then(() => page.getByRole('row').count())
+  await expect.poll(probe, { timeout: 15_000, interval: 500 }).toBeGreaterThan(1)
   await Promise.all([visit('Oslo'), visit('Lima')])
   await expect.poll(() => page.getByRole('row', { name: /city/ }).count(), { timeout: 15_000 }).toBe(2)
   await page.getByRole('link', { name: 'Pause' }).click()
@@ -62,7 +67,7 @@ test('a paused live list keeps its records when a column is added', async () => 
   await page.getByRole('button', { name: 'Add column' }).click()
   await visit('Kyiv')
   await page.getByRole('button', { name: '2 new records' }).waitFor()
-  const cities = async () => (await page.locator('td.chosen').allInnerTexts()).sort()
+  const cities = async () => (await page.locator('td.chosen').allInnerTexts()).filter((text) => /\w/.test(text)).sort()
   await expect.poll(cities, { timeout: 15_000 }).toEqual(['Lima', 'Oslo'])
   await check('paused')
   await page.getByRole('button', { name: '2 new records' }).click()

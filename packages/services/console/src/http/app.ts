@@ -160,7 +160,7 @@ function failureOf(error: unknown): [number, ApiFailure] {
   if (error instanceof HttpError) return [error.status, { error: { code: error.code, message } }]
   if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
   const { code, topic, reason } = error
-  const subject = topic === null || reason.includes(topic) ? '' : `Topic ${topic}: `
+  const subject = topic === null ? '' : `Topic ${topic}: `
   return [statusOf(error), { error: { code, message: `${subject}${inPlainWords(reason)}` } }]
 }
 

@@ -70,7 +70,7 @@ function fieldColumns(): Column<RecordRow>[] {
       </a>
     ),
     kind: 'cut chosen wide',
-    cell: ({ fields }) => fields?.[index] ?? <span class="dim">{fields === undefined ? 'not read' : UNKNOWN}</span>,
+    cell: ({ fields }) => fields?.[index] ?? <span class="dim">{fields?.length === 0 ? 'not read' : UNKNOWN}</span>,
   }))
 }
 

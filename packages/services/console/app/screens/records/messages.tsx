@@ -47,13 +47,9 @@ export function Messages({ name, partitions }: MessagesProps): VNode {
     queryParam('paused') !== '' || queryParam('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
   const prompt = queryParam('at') === '' ? PROMPTS.get(queryParam('start')) : undefined
-  const columns = `&columns=${encodeURIComponent(queryParam('columns'))}`
-  const control = useSearch(
-    prompt === undefined && proto.parameters !== null ? searched : null,
-    columns,
-    isLive,
-    isReading,
-  )
+  const columns = queryParam('columns') === '' ? '' : `&columns=${encodeURIComponent(queryParam('columns'))}`
+  const isReady = prompt === undefined && proto.parameters !== null
+  const control = useSearch(isReady ? searched : null, columns, isLive, isReading)
   const { search, loadMore, dropDeleted } = control
   useEffect(() => dropDeleted(partitions), [partitions.map(({ start }) => start).join()])
   const { records, error, reached, isRunning, maskFailure, understood } = search.value
@@ -80,7 +76,7 @@ export function Messages({ name, partitions }: MessagesProps): VNode {
             control={control}
             isLive={isLive}
             selectedPosition={chosen}
-            file={`${path}/export?${parameters.toString()}${queryParam('columns') === '' ? '' : columns}${omissionParameters(search.value)}`}
+            file={`${path}/export?${parameters.toString()}${columns}${omissionParameters(search.value)}`}
           />
         ) : (
           <div class="list">

@@ -1,5 +1,5 @@
 /** The state of a record search, which loads more as the user scrolls. */
-import { type ReadonlySignal, useSignal } from '@preact/signals'
+import { type ReadonlySignal, type Signal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
 import type { PartitionRow } from '../../../src/api-types.ts'
 import type { FoundRecords, RecordOutcome, RecordRow, SkippedPartition } from '../../../src/record-types.ts'
@@ -91,61 +91,29 @@ export function useSearch(
     search.value = { ...before, isRunning: true, error: null }
     try {
       const limit = after === '' ? FIRST_PAGE_SIZE : PAGE_SIZE
-      await readLines<FoundRecords>(
-        `${path!}${columns}&limit=${limit}&after=${after}`,
-        { signal: controller.signal },
-        (found) => {
-          const { searched, reached, skipped, next } = found
-          const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
-          if (isLive) tail.current = { path, next }
-          change({
-            ...(isLive
-              ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
-              : { records: [...search.value.records, ...found.records] }),
-            searched: before.searched + searched,
-            perSecond,
-            reached,
-            skipped: before.skipped + skipped,
-            leftOut: mergeSkipped(before.leftOut, found.leftOut),
-            undecoded: before.undecoded ?? found.undecoded,
-            isMasked: search.value.isMasked || found.isMasked === true,
-            maskFailure: before.maskFailure ?? found.maskFailure ?? null,
-            understood: found.understood ?? null,
-            hasTransactions:
-              search.value.hasTransactions || found.records.some((record) => record.transaction !== undefined),
-            next: isLive ? '' : next,
-          })
-        },
-      )
+      const url = `${path!}${columns}&limit=${limit}&after=${after}`
+      await readLines<FoundRecords>(url, { signal: controller.signal }, (found) => {
+        if (isLive) tail.current = { path, next: found.next }
+        change({
+          ...(isLive
+            ? withNewest(applyOutcomes(search.value, found.decided ?? []), found.records, isReading())
+            : { records: [...search.value.records, ...found.records], next: found.next }),
+          ...progressOf(before, search.value, found),
+          perSecond: (found.searched / Math.max(1, performance.now() - begin)) * 1000,
+        })
+      })
       change({ isRunning: false })
     } catch (error) {
       change({ isRunning: false, error: error as CallError })
     }
   }
 
-  /** A new live search would not find the listed records again, so they stay, and get their columns from a second one. */
-  const changeLiveColumns = async (): Promise<void> => {
-    const listed = [...search.value.pending, ...search.value.records]
-    search.value = mapRecords(search.value, ({ fields: _, ...record }) => record)
-    void run(tail.current.next)
-    if (listed.length === 0) return
-    const starts = new Map(
-      listed.toSorted((a, b) => Number(b.offset) - Number(a.offset)).map((row) => [row.partition, row.offset]),
-    )
-    const after = Array.from(starts, (start) => start.join(':')).join(',')
-    const url = `${path!.replace('start=live', 'start=oldest')}${columns}&limit=${listed.length}&after=${after}`
-    await readLines<FoundRecords>(url, { signal: activeController.current.signal }, ({ records }) => {
-      const found = new Map(records.map((record) => [recordPosition(record), record]))
-      search.value = mapRecords(search.value, (record) => found.get(recordPosition(record)) ?? record)
-    })
-  }
-
   useEffect(() => {
     if (tail.current.path !== path) tail.current = { path, next: '' }
     if (path === null) search.value = { ...INITIAL_STATE, isRunning: false }
-    else if (tail.current.next === '') void run('')
-    // After a failure, the cells say that they were not read.
-    else changeLiveColumns().catch(() => {})
+    else void run(tail.current.next)
+    // A new live search would not find the listed records again, so they stay.
+    if (tail.current.next !== '') void rereadColumns(search, `${path!}${columns}`, activeController.current.signal)
     return () => activeController.current.abort()
   }, [path, columns])
 
@@ -165,6 +133,34 @@ export function useSearch(
     },
     dropDeleted: (partitions) => void (search.value = withoutDeleted(search.value, partitions)),
   }
+}
+
+/** `before` is the state at the start of the request that has sent `found`. */
+function progressOf(before: SearchState, current: SearchState, found: FoundRecords): Partial<SearchState> {
+  return {
+    searched: before.searched + found.searched,
+    reached: found.reached,
+    skipped: before.skipped + found.skipped,
+    leftOut: mergeSkipped(before.leftOut, found.leftOut),
+    undecoded: before.undecoded ?? found.undecoded,
+    isMasked: current.isMasked || found.isMasked === true,
+    maskFailure: before.maskFailure ?? found.maskFailure ?? null,
+    understood: found.understood ?? null,
+    hasTransactions: current.hasTransactions || found.records.some((record) => record.transaction !== undefined),
+  }
+}
+
+/** Searches the records of a live list again. After a failure, their cells say that they were not read. */
+async function rereadColumns(search: Signal<SearchState>, livePath: string, signal: AbortSignal): Promise<void> {
+  const listed = [...search.value.pending, ...search.value.records].sort((a, b) => Number(b.offset) - Number(a.offset))
+  if (listed.length === 0) return
+  search.value = mapRecords(search.value, (record) => ({ ...record, fields: [] }))
+  const starts = new Map(listed.map(({ partition, offset }) => [partition, `${partition}:${offset}`]))
+  const range = `&limit=${listed.length}&after=${[...starts.values()].join(',')}`
+  await readLines<FoundRecords>(livePath.replace('start=live', 'start=oldest') + range, { signal }, ({ records }) => {
+    const found = new Map(records.map((record) => [recordPosition(record), record]))
+    search.value = mapRecords(search.value, (record) => found.get(recordPosition(record)) ?? record)
+  }).catch(() => {})
 }
 
 function withoutDeleted(search: SearchState, partitions: readonly PartitionRow[]): SearchState {
