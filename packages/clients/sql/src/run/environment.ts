@@ -165,3 +165,9 @@ export async function commitStart(
 export function startOf({ kind, key }: PersistentQuery['sink'], sourceIndex: number, start: Start): Start {
   return kind === 'table' || (sourceIndex > 0 && key.format === 'AUTO') ? 'beginning' : start
 }
+
+/** The application ids of all queries that have written to a topic, also those of other catalogs. */
+export async function findApplications(kafka: Kafka, topic: string): Promise<string[]> {
+  const ids = (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
+  return ids.filter((id) => /-[\da-f]{8}$/.test(id) && id === applicationIdOf(topic, id.slice(-8)))
+}

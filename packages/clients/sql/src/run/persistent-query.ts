@@ -17,7 +17,7 @@ import type { Value } from '../language/syntax.ts'
 import { LossError } from '../losses.ts'
 import { RESULTS_STORE } from '../plan/context.ts'
 import type { Result, Row } from '../plan/row.ts'
-import { applicationIdOf, type Environment } from './environment.ts'
+import type { Environment } from './environment.ts'
 import { defaultIdleTimeoutMs, lateRecordHandler, usesEventTime, waitsForWatermark } from './event-time.ts'
 import { buildTopology, type QueryTopology } from './topology.ts'
 import { reportUnstableHistories, upstreamOf } from './upstream.ts'
@@ -181,10 +181,4 @@ export async function deleteTopic(source: Source, { kafka, registry, onProblem }
       await registry.request('numbers', 'DELETE', `/subjects/${encodeURIComponent(subject)}`)
     }
   }
-}
-
-/** The application ids of all queries that have written to a topic, also those of other catalogs. */
-export async function findApplications(kafka: Kafka, topic: string): Promise<string[]> {
-  const ids = (await kafka.admin().groups.list()).map(({ groupId }) => groupId)
-  return ids.filter((id) => /-[\da-f]{8}$/.test(id) && id === applicationIdOf(topic, id.slice(-8)))
 }
