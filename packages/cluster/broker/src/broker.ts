@@ -23,6 +23,7 @@ import type { LogManager } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
 import {
+  type AlterUserScramCredentialsRequest,
   type BalancerStatus,
   PRODUCER_ID_FLOOR_CONFIG,
   parseProducerIdFloor,
@@ -90,6 +91,8 @@ export interface BrokerOptions {
   readonly kraftVersion: () => number
   /** Returns the secret of a delegation token. Missing or null if the cluster has no delegation tokens. */
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
+  /** Resolves to the user that this broker logs in as, if the request would make that login fail. */
+  readonly findLockedOutUser?: (request: AlterUserScramCredentialsRequest) => Promise<string | null>
   /** Default: no custom names. */
   readonly controlResources?: ControlResources
   readonly staticUsers?: SecurityContext['staticUsers']
@@ -249,6 +252,11 @@ export class Broker implements MetadataPublisher {
   /** Returns the secret of a delegation token. null if the cluster has none. */
   get tokenHmac(): ((tokenId: string) => Buffer) | null {
     return this.#options.tokenHmac ?? null
+  }
+
+  /** See `BrokerOptions.findLockedOutUser`. */
+  async findLockedOutUser(request: AlterUserScramCredentialsRequest): Promise<string | null> {
+    return (await this.#options.findLockedOutUser?.(request)) ?? null
   }
 
   /** See `BrokerOptions.checkSecurityConfigs`. */

@@ -23,7 +23,7 @@ import { logWorldOf, type NodeContext } from '../lifecycle/context.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { authorizerSettings, controlResourcesOf } from '../security/authorizer.ts'
 import { createTokenHmac } from '../security/delegation-tokens.ts'
-import { plainUsersOf } from '../security/sasl-settings.ts'
+import { findLockedOutUser, plainUsersOf } from '../security/sasl-settings.ts'
 import { DirectoryGenerations } from '../storage/directory-generations.ts'
 import { startMetadataCopy } from '../storage/metadata-copies.ts'
 import { wasTiered } from '../storage/remote-storage.ts'
@@ -115,6 +115,7 @@ export class NodeBroker {
         plainUsers: plainUsersOf(config),
       },
       tokenHmac: createTokenHmac(config, world),
+      findLockedOutUser: (request) => findLockedOutUser(config, world, request),
       checkSecurityConfigs: world.security?.checkConfigs,
       recordRules: context.options.recordRules,
       checkedTopics,

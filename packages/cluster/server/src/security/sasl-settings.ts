@@ -11,6 +11,7 @@ import {
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
 import { type Authenticate, createAuthenticator, delegationTokenOption } from '@ottla/net'
+import type { AlterUserScramCredentialsRequest } from '@ottla/protocol'
 import type { NodeWorld } from '../node-options.ts'
 import { authorizerSettings } from './authorizer.ts'
 import { createTokenLookup } from './delegation-tokens.ts'
@@ -126,6 +127,35 @@ function passwordLogin(config: BrokerConfig, listener: string, name: string): Sa
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
   return { mechanism, username, password, ...delegationTokenOption(options) }
+}
+
+/** The controller refuses more, and they would keep a thread busy. */
+const MAX_SCRAM_ITERATIONS = 16_384
+
+/** The user that this node logs in to other nodes as, if the request deletes its password or sets another one. */
+export async function findLockedOutUser(
+  config: BrokerConfig,
+  { security }: NodeWorld,
+  { deletions, upsertions }: AlterUserScramCredentialsRequest,
+): Promise<string | null> {
+  for (const [listener, name] of [
+    [config.interBrokerListenerName, config.text('sasl.mechanism.inter.broker.protocol')],
+    [config.controllerListenerNames[0] ?? '', config.text('sasl.mechanism.controller.protocol')],
+  ] as const) {
+    if (name !== 'SCRAM-SHA-256' && name !== 'SCRAM-SHA-512') continue
+    const login = config.securityProtocols.get(listener)?.startsWith('SASL_') ? jaasOf(config, listener, name) : null
+    const isOwn = (change: (typeof deletions)[number]): boolean =>
+      change.name === login?.get('username') && change.mechanism === SCRAM_CODES.get(name)
+    const deletion = deletions.find(isOwn)
+    if (deletion !== undefined) return deletion.name
+    const next = upsertions.find(isOwn)
+    if (next === undefined || next.iterations < 1 || next.iterations > MAX_SCRAM_ITERATIONS) continue
+    const password = Buffer.from(login!.get('password')!)
+    const hash = name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
+    const salted = await security!.cryptography.pbkdf2(hash, password, next.salt, next.iterations)
+    if (Buffer.compare(salted, next.saltedPassword) !== 0) return next.name
+  }
+  return null
 }
 
 /** Local users are those that the cluster itself defines: super users, and users with a PLAIN or SCRAM password. */

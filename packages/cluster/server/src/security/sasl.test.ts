@@ -88,6 +88,26 @@ describe('a listener with SASL', () => {
     }
   })
 
+  it('refuses to delete or change the password that the brokers log in with', async () => {
+    const node = await start({
+      'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+      'super.users': 'User:admin;User:broker;User:ANONYMOUS',
+      'sasl.mechanism.inter.broker.protocol': 'SCRAM-SHA-512',
+      'listener.name.clients.scram-sha-512.sasl.jaas.config':
+        'org.apache.kafka.common.security.scram.ScramLoginModule required username="broker" password="configured";',
+    })
+    await using admin = clientOf(node, ADMIN)
+    await using alice = clientOf(node, { mechanism: 'plain', username: 'alice', password: 'a "quoted" secret' })
+    const { users } = admin.admin()
+    await addUser(admin, 'broker', 'configured')
+    const refusal = 'The brokers log in as "broker"'
+    await expect(users.setPassword('broker', { password: 'other' })).rejects.toThrow(refusal)
+    await expect(users.delete('broker', 'scram-sha-512')).rejects.toThrow(refusal)
+    await expect(alice.admin().users.delete('broker', 'scram-sha-512')).rejects.toThrow('CLUSTER_AUTHORIZATION_FAILED')
+    await users.delete('broker', 'scram-sha-256')
+    await sends(node, { mechanism: 'scram-sha-512', username: 'broker', password: 'configured' })
+  })
+
   it('S17: serves users with SCRAM credentials from the metadata log, and never shows their keys', async () => {
     const node = await start()
     await using admin = clientOf(node, ADMIN)
