@@ -74,6 +74,25 @@ test('a paused live list keeps its records when a column is added', async () => 
   await expect.poll(cities, { timeout: 15_000 }).toEqual(['Kyiv', 'Lima', 'Oslo', 'Pune'])
 })
 
+test('the preview of a skip keeps its record when a colleague has skipped it', async () => {
+  await admin.topics.create({ name: 'jobs', partitions: 1 })
+  await kafka.producer().sendBatch('jobs', [{ value: 'poison' }, { value: 'good' }])
+  const commit = (offset: number) => admin.groups.commit('workers', [{ topic: 'jobs', partition: 0, offset }])
+  await commit(0)
+  await page.goto('/groups/workers/move?topic=jobs&partition=0&to=skip')
+  await page.getByText('record 0:0').waitFor()
+  const colleague = kafka.consumer({ groupId: 'workers', topics: ['jobs'] })
+  const running = colleague.run(() => {})
+  await page.getByText('Stop the consumers first').waitFor()
+  await colleague.close()
+  await running
+  await commit(1)
+  await page.getByText('Stop the consumers first').waitFor({ state: 'detached' })
+  await page.getByRole('button', { name: 'Reset offsets' }).click()
+  await page.getByText('nothing was reset').waitFor()
+  expect(await admin.groups.committed('workers')).toMatchObject([{ offset: 1 }])
+})
+
 test('a schema draft survives Back, until it is registered', async () => {
   await page.goto('/schemas')
   const open = () => page.getByRole('link', { name: 'Register a schema' }).first().click()

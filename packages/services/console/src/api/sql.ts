@@ -58,8 +58,11 @@ export const sqlRoutes: readonly Route[] = [
     responseType: 'Done',
     plan: async (call) => {
       const { kind, topic, columns } = await requireSource(call)
+      const { queries } = await sqlPage(call).catch(rethrowAsApiError)
+      const ids = queries.filter(({ writes }) => writes.includes(topic)).map(({ id }) => id)
       const effects = [`Drops the ${kind}. The topic ${topic} and its records are kept.`]
-      return { effects, basis: [kind, topic, columns] }
+      const warnings = ids.map((id) => `The query ${id} writes to this topic. Dropping its result terminates it.`)
+      return { effects, warnings, basis: [kind, topic, columns, ids] }
     },
     run: async (call) => {
       const { kind, name } = await requireSource(call)

@@ -3,6 +3,7 @@
 import { shellQuote } from '@ottla/base/escape'
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
+import { useRef } from 'preact/hooks'
 import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
 import { encodeGroupSegment } from '../../../src/http/group-path.ts'
 import { CliEquivalent } from '../../components/cli-equivalent.tsx'
@@ -42,12 +43,15 @@ export function ResetOffsets({ name: id }: { readonly name: string }): VNode {
   const path = encodeGroupSegment(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`)
   const staleCount = useSignal(0)
+  // Consumers commit when they stop, so the preview is renewed once. After that, its target must not move unnoticed.
+  const hasStopped = useRef(false)
+  hasStopped.current ||= data?.group.members === 0
   const topics = queryParam('topic') === '' ? data?.group.topics : [queryParam('topic')]
   const isReady = topics !== undefined && isComplete()
   const preview = useValidation<ResetPlan>(
     isReady ? `/api/groups/${path}/plan` : null,
     { topics, partition: queryParam('partition') || null, ...targetRequestFields() },
-    `${data?.group.members} ${staleCount.value}`,
+    `${hasStopped.current} ${staleCount.value}`,
   )
   // The button submits the plan, so it must belong to the form's present values.
   const plan = preview.isCurrent ? preview.result : null

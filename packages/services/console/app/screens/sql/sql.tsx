@@ -1,5 +1,6 @@
 /** An editor for SQL, its live result, and the persistent queries. */
 
+import { topicPolicy } from '@ottla/base/system-topics'
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
@@ -156,7 +157,7 @@ function Examples({ runExample }: { readonly runExample: (statement: string) => 
   if (topics === undefined) return null
   const usable = topics.filter(
     ({ name, isInternal, isDeadLetter, records }) =>
-      /^[a-z]/i.test(name) && !isInternal && !isDeadLetter && Number(records) > 0,
+      /^[a-z]/i.test(name) && !isInternal && topicPolicy(name).owner === null && !isDeadLetter && Number(records) > 0,
   )
   chosen.current ??= usable.toSorted((a, b) => (b.lastWrite ?? 0) - (a.lastWrite ?? 0))[0]?.name
   const examples =
