@@ -129,6 +129,8 @@ export const groupRoutes: readonly Route[] = [
   },
 ]
 
+const PLAN_TIMEOUT_MS = 10_000
+
 async function planReset(call: Call): Promise<PlannedOffset[]> {
   const fields = validateInput(ResetBody, call.body)
   const { topics, partition, group: other } = fields
@@ -139,12 +141,16 @@ async function planReset(call: Call): Promise<PlannedOffset[]> {
   }
   const replayed = topics.length > 1 ? replayedTopics(group, topics) : topics
   const selection = partition === null ? replayed : [{ topic: topics[0]!, partition }]
+  // A partition without a leader must not keep the user waiting.
+  const options = { totalTimeoutMs: PLAN_TIMEOUT_MS, signal: call.signal }
   if (fields.to === 'skip') {
-    const [current] = await groups.planReset(group, selection, { shift: 0 })
+    const [current] = await groups.planReset(group, selection, { shift: 0 }, options)
     return [{ ...current!, offset: await offsetAfterNextRecord(call, current!) }]
   }
-  if (other === null) return await groups.planReset(group, selection, targetOf(fields))
-  const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, selection, { shift: 0 })))
+  if (other === null) return await groups.planReset(group, selection, targetOf(fields), options)
+  const [own, theirs] = await Promise.all(
+    [group, other].map((id) => groups.planReset(id, selection, { shift: 0 }, options)),
+  )
   // A partition stays as it is if the other group has no committed offset in it.
   const plan = own!.flatMap((current) => {
     const found = theirs!.find(({ topic, partition }) => topic === current.topic && partition === current.partition)
