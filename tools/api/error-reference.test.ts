@@ -78,7 +78,7 @@ it('keeps docs/reference/errors.md up to date', async () => {
     "Every error class that Ottla exports has a `code` that is stable across versions. Branch on the code, because messages can change. The KafkaJS replacement keeps KafkaJS's own error classes, and [commands](../operate/command-line.md) report exit codes. For common causes, see [Troubleshooting](../operate/troubleshooting.md).",
     ...Object.entries(SECTIONS).flatMap(([name, paragraphs]) => [`## ${name}`, ...paragraphs]),
     '## Protocol errors',
-    'The client reports the name as `KafkaError.code`, and the number as `KafkaError.errorCode`. An error is retriable if the same request may succeed later.',
+    'The client reports the name as `KafkaError.code`, the number as `KafkaError.errorCode`, and the explanation without either as `KafkaError.reason`. An error is retriable if the same request may succeed later.',
     table(
       ['Code', 'Name', 'Retriable', 'Meaning'],
       Array.from(errorInfos.values(), ({ code, name, retriable, text }) => [
