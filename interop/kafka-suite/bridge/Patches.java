@@ -22,7 +22,8 @@ public final class Patches {
             allowStandIn(POOL.get("kafka.server.BrokerServer").getDeclaredMethod("quotaManagers").getReturnType()),
             useReleasedMetadataVersion(), expectReleasedMetadataVersion(), useReleasedInitProducerId());
         for (CtClass patched : ottlaPatches) patched.writeFile(args[0] + "/ottla-patches");
-        for (CtClass patched : List.of(runOneLayout(), reuseRsaKeys())) patched.writeFile(args[0] + "/common-patches");
+        for (CtClass patched : List.of(runOneLayout(), reuseRsaKeys(), sendCallsBeforeClose()))
+            patched.writeFile(args[0] + "/common-patches");
     }
 
     /** The broker and controller of a combined node have one SharedServer, so it owns the Ottla node. */
@@ -84,6 +85,16 @@ public final class Patches {
         extension.getDeclaredMethod("provideTestTemplateInvocationContexts")
             .insertAfter("$_ = ottla.Runner.preferSeparateControllers($_);");
         return extension;
+    }
+
+    /**
+     * The admin client's thread looks for new calls before it notices a close, so it can drop a call that was made just
+     * before. Some tests close the client at once, and never look at the call's result.
+     */
+    private static CtClass sendCallsBeforeClose() throws Exception {
+        CtClass thread = POOL.get("org.apache.kafka.clients.admin.KafkaAdminClient$AdminClientRunnable");
+        thread.getDeclaredMethod("threadShouldExit").insertBefore("drainNewCalls();");
+        return thread;
     }
 
     /** Generating keys costs more than most tests. Consecutive calls still return different keys. */
