@@ -37,7 +37,7 @@ test.concurrent.for([
 ] as const)(
   'a sole replica reports a %s that is lost in a power cut in its first second',
   async ([, files, expected]) => {
-    const { hasPassed, report } = await campaign.run(YOUNG_LOG_SEED, 1, { files })
+    const { hasPassed, report } = await campaign.run(YOUNG_LOG_SEED, 1, { files, deletes: true })
     expect(hasPassed, report).toBe(true)
     expect(report).toMatch(expected)
   },

@@ -43,12 +43,12 @@ export class Campaign {
     return campaign
   }
 
-  async run(seed: number, rounds: number, { plant, files, incident }: Overrides = {}): Promise<SeedResult> {
+  async run(seed: number, rounds: number, overrides: Overrides = {}): Promise<SeedResult> {
     // One seed may run several times at once, with different overrides.
-    const dir = mkdtempSync(join(this.outputDir, `${plant ?? 'seed'}-${seed}-`))
+    const dir = mkdtempSync(join(this.outputDir, `${overrides.plant ?? 'seed'}-${seed}-`))
     const resultsFile = join(dir, 'results.jsonl')
     writeFileSync(resultsFile, '')
-    const job: SeedJob = { seed, rounds, plant, files, incident, outputDir: this.outputDir, dir }
+    const job: SeedJob = { ...overrides, seed, rounds, outputDir: this.outputDir, dir }
     const child = startChild('unshare', [
       ...NAMESPACES,
       process.execPath,
@@ -74,10 +74,11 @@ export class Campaign {
     return { rounds: results, hasPassed, report: lines.join('\n') }
   }
 
-  #commandFor({ seed, rounds, plant, files, incident }: SeedJob): string {
+  #commandFor({ seed, rounds, plant, files, deletes, incident }: SeedJob): string {
     const words = ['npm run campaign:storage -- --seeds', seed, '--rounds', rounds]
     if (plant !== undefined) words.push('--plant', plant)
     if (files !== undefined) words.push('--files', `'${files}'`)
+    if (deletes === true) words.push('--delete')
     if (incident !== undefined) words.push('--incident', `'${incident}'`)
     if (this.#checkout !== rootDir) words.push('--checkout', this.#checkout)
     return words.join(' ')

@@ -29,6 +29,8 @@ export interface Overrides {
   readonly plant?: PlantedBug | undefined
   /** A regular expression for the kinds of files to damage. */
   readonly files?: string | undefined
+  /** True to delete the chosen file. Otherwise the kind of damage depends on whether it is empty, and so on timing. */
+  readonly deletes?: boolean | undefined
   readonly incident?: HarmlessIncident | undefined
 }
 

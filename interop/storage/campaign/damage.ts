@@ -15,6 +15,7 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Seeded } from '../faults/schedule.ts'
+import type { Overrides } from './cluster.ts'
 
 const SECTOR = 512
 /** Copies that the broker has abandoned. */
@@ -69,9 +70,9 @@ function chooseKind(entries: readonly Entry[], salt: number): string {
   return [...new Set(entries.map(({ kind }) => kind))].sort((a, b) => score(a) - score(b))[0]!
 }
 
-/** Chooses among the kinds that match the regular expression `preferredKinds`, or among all if none does. */
-export function damageFiles(logDir: string, random: Seeded, preferredKinds = ''): Damage {
-  return damageOneOf([...entriesOf(logDir)], random, preferredKinds)
+/** Chooses among the kinds that match `overrides.files`, or among all if none does. */
+export function damageFiles(logDir: string, random: Seeded, overrides: Overrides): Damage {
+  return damageOneOf([...entriesOf(logDir)], random, overrides)
 }
 
 /** Damages the directory of `partition`, or a file in it. */
@@ -80,7 +81,7 @@ export function damagePartition(logDirs: readonly string[], partition: string, r
   return damageOneOf(
     entries.filter(({ path }) => `${path}/`.includes(`/${partition}/`)),
     random,
-    '',
+    {},
   )
 }
 
@@ -98,16 +99,17 @@ export function deleteInUse(logDirs: readonly string[], random: Seeded): Damage 
   return { kind, path, operation: 'delete', details: 'while running' }
 }
 
-function damageOneOf(entries: readonly Entry[], random: Seeded, preferredKinds: string): Damage {
-  const preferred = entries.filter((entry) => new RegExp(preferredKinds).test(entry.kind))
+function damageOneOf(entries: readonly Entry[], random: Seeded, { files = '', deletes }: Overrides): Damage {
+  const preferred = entries.filter((entry) => new RegExp(files).test(entry.kind))
   const kind = chooseKind(preferred.length > 0 ? preferred : entries, random.float())
   const ofKind = entries.filter((entry) => entry.kind === kind)
   const candidates = ofKind.some(({ size }) => size > 0) ? ofKind.filter(({ size }) => size > 0) : ofKind
   const newest = candidates.toSorted((a, b) => b.modifiedMs - a.modifiedMs)[0]!
   const { path, size } = random.pick([newest, random.pick(candidates)])
-  const operation = random.pick<Damage['operation']>(
+  const picked = random.pick<Damage['operation']>(
     size === 0 ? ['delete', 'delete all'] : ['zero', 'zero', 'zero', 'flip', 'flip', 'truncate', 'truncate', 'delete'],
   )
+  const operation = deletes === true ? 'delete' : picked
   if (operation === 'delete' || operation === 'delete all') {
     const paths = operation === 'delete' ? [path] : ofKind.map((entry) => entry.path)
     for (const target of paths) rmSync(target, { recursive: true })

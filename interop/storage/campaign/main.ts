@@ -42,6 +42,7 @@ const { values } = parseArgs({
     minutes: { type: 'string' },
     checkout: { type: 'string', default: rootDir },
     files: { type: 'string' },
+    delete: { type: 'boolean' },
     incident: { type: 'string' },
     plant: { type: 'string' },
   },
@@ -64,7 +65,12 @@ console.log(`Logs are in ${campaign.outputDir}.`)
 const results: SeedResult[] = []
 async function work(): Promise<void> {
   for (const seed of seeds) {
-    const result = await campaign.run(seed, roundsPerSeed, { plant, files: values.files, incident })
+    const result = await campaign.run(seed, roundsPerSeed, {
+      plant,
+      files: values.files,
+      deletes: values.delete,
+      incident,
+    })
     results.push(result)
     console.log(result.report)
     if (Date.now() > deadline) return

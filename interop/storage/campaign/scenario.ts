@@ -126,9 +126,7 @@ export class Scenario {
       const logDir = random.pick(victim.logDirs)
       if (round.fault === 'full disk') await Promise.all(victim.volumes.map((volume) => volume.freeSpace()))
       if (round.linksPartition) console.log(`linked ${linkPartition(logDir, new Seeded(round.detailSeed))}`)
-      result.damages.push(
-        ...Array.from({ length: round.damages }, () => damageFiles(logDir, random, this.#options.files)),
-      )
+      result.damages.push(...Array.from({ length: round.damages }, () => damageFiles(logDir, random, this.#options)))
       result.damages.push(...(await this.#completeIncident(round, victim, random)))
       if (round.linksPartition || round.damages > 0) await victim.sync()
       await Promise.all(stopped.map((node) => node.keepFiles()))

@@ -7,10 +7,10 @@ import { createNodes } from './cluster.ts'
 import { planOf } from './plan.ts'
 import { Scenario } from './scenario.ts'
 
-const { seed, rounds, plant, files, incident, outputDir, dir } = JSON.parse(process.argv[2]!) as SeedJob
+const { seed, rounds, plant, files, deletes, incident, outputDir, dir } = JSON.parse(process.argv[2]!) as SeedJob
 const plan = planOf(seed, rounds, incident)
 console.log(JSON.stringify(plan.cluster))
-const options = { plan: plan.cluster, build: new Build(outputDir), dir, plant, files }
+const options = { plan: plan.cluster, build: new Build(outputDir), dir, plant, files, deletes }
 const scenario = new Scenario(options, await createNodes(options), seed)
 await scenario.start()
 for (const [index, round] of plan.rounds.entries()) {
