@@ -9,7 +9,7 @@ import type { Task } from './task.ts'
 const CAPTURED_TOPIC = { 'cleanup.policy': 'compact', 'message.timestamp.after.max.ms': '86400000' }
 
 /** A task whose source has one record, at offset 1, unless it is a `capture` with its own transactions. */
-async function setUp(exactlyOnce: 'enabled' | 'disabled', capture?: () => Iterable<SourceRecord[]>) {
+async function setUp(exactlyOnce: 'enabled' | 'disabled', capture?: () => Iterable<SourceRecord[]>, boundary = 'connector') {
   const { kafka, faults, worker } = await startConnect({
     'exactly.once.source.support': exactlyOnce,
     'topic.tracking.enable': 'false',
@@ -39,7 +39,7 @@ async function setUp(exactlyOnce: 'enabled' | 'disabled', capture?: () => Iterab
     name: 'c',
     'connector.class': 'Single',
     'errors.tolerance': 'all',
-    ...(capture && { 'transaction.boundary': 'connector' }),
+    ...(capture && { 'transaction.boundary': boundary }),
   }
   const task: Partial<Task> = {
     connector: 'c',
@@ -96,6 +96,13 @@ it.for(['enabled', 'disabled'] as const)(
     expect(await progress()).toEqual([null, 0])
   },
 )
+
+it('does not skip a valid record of a source without acknowledgements', async () => {
+  const { faults, run, progress } = await setUp('disabled', () => [[change(1)]], 'poll')
+  faults.fail('Produce', 'TOPIC_AUTHORIZATION_FAILED', { topic: 'out' })
+  await expect(run()).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  expect(await progress()).toEqual([null, 0])
+})
 
 it('writes a header whose name is also a property of every object', async () => {
   const record = { topic: 'out', key: 'k', value: 'v', headers: { constructor: 'a' }, source: {}, offset: { line: 1 } }

@@ -274,7 +274,7 @@ class WorkerSourceTask {
       await this.#sendInTransaction(this.#writer, batches, offsets, staysOpen)
       acknowledge()
     } else {
-      const stored = Promise.all(batches.map((batch) => this.#sendOne(batch, waiting.length > 0)))
+      const stored = Promise.all(batches.map((batch) => this.#sendOne(batch)))
       await this.#committer.add(stored, offsets, weight, MAX_IN_FLIGHT, acknowledge)
     }
   }
@@ -308,14 +308,14 @@ class WorkerSourceTask {
     return this.#tolerance.attempt(() => this.#convert(record), { source }, this.#task.signal)
   }
 
-  async #sendOne({ topic, records, onAcknowledged }: OutgoingBatch, needsSourceAck: boolean): Promise<void> {
+  async #sendOne({ topic, records, onAcknowledged }: OutgoingBatch): Promise<void> {
     try {
       const metadata = await this.#producer.sendBatch(topic, records)
       onAcknowledged?.(metadata)
     } catch (error) {
-      // Fail rather than skip: the external system retains a valid record only while it is unacknowledged.
-      if (needsSourceAck && !(error instanceof KafkaError && RECORD_ERROR_CODES.has(error.code))) throw error
-      this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error as Error), { topic })
+      // Unlike Kafka's worker, never skip a valid record: its offset would be committed, and the record lost.
+      if (!(error instanceof KafkaError && RECORD_ERROR_CODES.has(error.code))) throw error
+      this.#tolerance.drop(new StageError('KAFKA_PRODUCE', error), { topic })
     }
   }
 
