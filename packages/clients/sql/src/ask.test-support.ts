@@ -17,7 +17,6 @@ const START = Date.parse('2026-02-14T08:00:00Z')
 const NO_TOPICS = {
   isCompacted: async () => false,
   describedSchemas: async () => null,
-  newestKey: async () => null,
   embeddedTypes: async () => null,
   connectorSchema: async () => null,
 }

@@ -209,8 +209,24 @@ it.each([
     const declared = declare(`${column} int`, `value_format = '${format}'`)
     expect((await run(`${declared} select sum(${column}) as n from s`)).rows).toBe('[{"N":10}]')
   }
-  const first = format === 'AVRO' ? 'amount' : 'amt'
-  expect((await run('select * from $')).rows).toBe(`[{"${first}":5},{"amount":5}]`)
+  expect((await run('select * from $')).rows).toBe('[{"amount":5},{"amount":5}]')
+})
+
+it('renames a nested Protobuf field only in its own message', async () => {
+  const { name, run } = await topicOf([])
+  for (const field of ['amt', 'amount']) {
+    const schema = `syntax = "proto3"; message P { int32 amt = 1; A a = 2; repeated A list = 3; map<string, A> map = 4; }
+      message A { int32 ${field} = 1; }`
+    const { id } = await registry.register(`${name}-value`, 'PROTOBUF', schema, true)
+    const fields = [8, 1, 18, 2, 8, 2, 26, 2, 8, 3, 34, 9, 10, 3, ...Buffer.from('amt'), 18, 2, 8, 4]
+    await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, 0, ...fields) })
+  }
+  const row = '{"amt":1,"a":{"amount":2},"list":[{"amount":3}],"map":{"amt":{"amount":4}}}'
+  expect((await run('select * from $')).rows).toBe(`[${row},${row}]`)
+  expect((await run('select a, count(*) as n from $ group by a')).rows).toBe('[{"a":{"amount":2},"n":2}]')
+  const declared = declare('amount int, a struct<amt int>', "value_format = 'protobuf'")
+  expect((await run(`${declared} select count(amount) as n, sum(a->amt) as m from s`)).rows).toBe('[{"N":0,"M":4}]')
+  expect((await run('create stream $copy as select * from $; select * from $copy')).rows).toBe(`[${row},${row}]`)
 })
 
 it('gives whole rows and structs of an undeclared Avro topic the form of its latest schema', async () => {
@@ -243,12 +259,16 @@ it('does not read a key that is the text of a number as a binary one', async () 
   const { name, run } = await topicOf([])
   const table = (type: string, formats: string): string =>
     `create table t (id ${type} primary key, n int) with (kafka_topic = '$', ${formats}); select id from t`
+  await using script = new Script({ kafka, registry })
+  await script.run(table('int', "value_format = 'json'").replace('$', name))
   await kafka.producer().send(name, { key: '1001', value: '{"n":1}' })
-  await expect(run(table('int', "value_format = 'json'"))).rejects.toThrow("key_format = 'json'")
+  await expect(script.run('select id from t')).rejects.toThrow("key_format = 'json'")
   expect((await run(table('int', "format = 'json'"))).rows).toBe('[{"ID":1001}]')
   const binary = "key_format = 'kafka', value_format = 'json'"
   expect((await run(table('int', binary))).rows).toBe('[{"ID":825241649}]')
   await expect(run(table('bigint', binary))).rejects.toThrow('a number as text')
+  const stated = table('int', binary).replace('$', name).replace('create', 'create or replace')
+  expect(await script.run(stated)).toEqual([{ ID: 825_241_649 }])
 })
 
 it('gives an older Avro record the default of a field that was added later', async () => {

@@ -1,9 +1,11 @@
 /** Fields that have different names in the versions of a subject. */
 import { SchemaError } from '../format.ts'
+import { isPlainObject } from '../plain-object.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { allFields, encryptsFields, fieldsMatching } from './check.ts'
-import type { Field } from './fields.ts'
+import { type Field, rootShape, type SchemaRoot } from './fields.ts'
 import { rulesFor } from './rule-set.ts'
+import type { Member, Shape } from './shape.ts'
 
 /**
  * A new version inherits the tag patterns of the previous one, so a renamed field would silently lose its tags.
@@ -33,8 +35,8 @@ export async function rejectRenamedFields(
 }
 
 /**
- * Maps the names of fields in `known` to those that they have in other versions of the subject, as declared by an Avro
- * alias or a Protobuf field number.
+ * Maps the full names of fields in `known` to the names that they have in other versions of the subject, as declared by
+ * an Avro alias or a Protobuf field number.
  */
 export function otherFieldNames(known: KnownSchema, versions: readonly KnownSchema[]): Map<string, Set<string>> {
   const result = new Map<string, Set<string>>()
@@ -52,13 +54,61 @@ export function otherFieldNames(known: KnownSchema, versions: readonly KnownSche
     )
     for (const field of own.filter(({ fullName }) => !otherNames.has(fullName))) {
       for (const { field: other } of identitiesOf(field).flatMap((identity) => replacements.get(identity) ?? [])) {
-        if (other.name !== field.name) {
-          result.set(field.name, (result.get(field.name) ?? new Set<string>()).add(other.name))
-        }
+        if (other.name !== field.name) result.getOrInsertComputed(field.fullName, () => new Set()).add(other.name)
       }
     }
   }
   return result
+}
+
+/** Gives the fields of decoded values other names. Fields with the same name in different records stay distinct. */
+export class FieldRenamer {
+  readonly #otherNames: ReadonlyMap<string, ReadonlySet<string>>
+  /** The fields of a record by all their names. */
+  readonly #fields = new Map<Shape, ReadonlyMap<string, Member>>()
+
+  /** Takes the result of `otherFieldNames`. A value may already use these names. */
+  constructor(otherNames: ReadonlyMap<string, ReadonlySet<string>>) {
+    this.#otherNames = otherNames
+  }
+
+  /** `choose` returns the names that a field gets, out of its present one and all that it has in any version. */
+  apply(
+    writer: SchemaRoot,
+    whole: unknown,
+    choose: (present: string, all: readonly string[], fullName: string) => string[],
+  ): unknown {
+    // The value may have gained fields, so the union's own choice of a branch would fail.
+    const visit = (value: unknown, given: readonly Shape[]): unknown => {
+      if (typeof value !== 'object' || value === null) return value
+      const shapes = given.flatMap((shape) => (shape.type === 'COMBINED' ? shape.inner!() : shape))
+      const items = shapes.flatMap((shape) => shape.inner?.() ?? [])
+      if (Array.isArray(value)) return value.map((item) => visit(item, items))
+      if (!isPlainObject(value)) return value
+      const entries = Object.entries(value).flatMap(([key, item]) => {
+        if (given.some(({ wrappers }) => wrappers?.includes(key))) return [[key, visit(item, shapes)]]
+        const fields = shapes.flatMap((shape) => this.#fieldsOf(shape).get(key) ?? [])
+        const converted = visit(item, fields.length === 0 ? items : fields.map(({ shape }) => shape))
+        const renamed = fields.find(({ fullName }) => this.#otherNames.has(fullName))
+        const chosen = renamed === undefined ? [] : choose(key, this.#namesOf(renamed), renamed.fullName)
+        const free = chosen.filter((name) => name === key || !Object.hasOwn(value, name))
+        return (free.length === 0 ? [key] : free).map((name) => [name, converted])
+      })
+      return Object.fromEntries(entries)
+    }
+    return this.#otherNames.size === 0 ? whole : visit(whole, [rootShape(writer)])
+  }
+
+  #namesOf({ name, fullName }: Member): string[] {
+    return [name, ...(this.#otherNames.get(fullName) ?? [])]
+  }
+
+  #fieldsOf(shape: Shape): ReadonlyMap<string, Member> {
+    return this.#fields.getOrInsertComputed(shape, () => {
+      const members = shape.members?.() ?? []
+      return new Map(members.flatMap((member) => this.#namesOf(member).map((name) => [name, member] as const)))
+    })
+  }
 }
 
 function identitiesOf({ name, fullName, aliases = [] }: Field): string[] {

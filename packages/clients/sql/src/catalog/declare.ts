@@ -2,13 +2,12 @@
 
 import type { RegistryClient } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
-import { isNumberText } from '../formats/plain.ts'
 import { inferType, SCHEMA_TYPES } from '../formats/schemas.ts'
 import { type Create, declaredName } from '../language/syntax.ts'
 import { hasGroups } from '../plan/logical.ts'
 import type { QueryPlan } from '../plan/query.ts'
 import { isPseudoColumn } from '../plan/scope.ts'
-import { isNumeric, type SqlType, structOf, typeText, widestField } from '../types/type.ts'
+import { type SqlType, structOf, typeText, widestField } from '../types/type.ts'
 import { capturedTableOf, findTableTypes, withCapturedPrecision } from './captured-table.ts'
 import {
   checkProperties,
@@ -60,13 +59,12 @@ export async function declareSource(
   if (kind === 'table' && keyColumns({ columns }).length === 0) {
     throw new SqlError('a table requires a primary key, for example (id int primary key, ...)')
   }
-  await refuseAssumedBinaryKey(create, topic, keyColumns({ columns }), topics)
   const draft = {
     name: declaredName(create.name),
     kind,
     topic,
     columns,
-    key,
+    key: 'KEY_FORMAT' in properties || 'FORMAT' in properties ? key : { ...key, isAssumed: true },
     value,
     isReadOnly,
     statement,
@@ -74,22 +72,6 @@ export async function declareSource(
     ...(isDeduplicated === true && { isDeduplicated }),
   }
   return finalizeSource({ ...draft, window: parseWindowType(properties) }, create)
-}
-
-/** The default format would read the key "1001" as the integer 825241649. */
-async function refuseAssumedBinaryKey(
-  { properties }: Create,
-  topic: string,
-  [column]: readonly Column[],
-  topics: TopicInspector,
-): Promise<void> {
-  const isStated = (properties['KEY_FORMAT'] ?? properties['FORMAT']) !== undefined
-  if (isStated || column === undefined || !isNumeric(column.type)) return
-  const key = await topics.newestKey(topic)
-  if (key === null || !isNumberText(key)) return
-  throw new SqlError(
-    `the keys of ${topic} are numbers as text, but the default format would read ${column.name} as binary. Add key_format = 'json', or key_format = 'kafka' if they are binary`,
-  )
 }
 
 /** A connector resends rows after a crash or a migration, so the user must decide what a stream of them means. */

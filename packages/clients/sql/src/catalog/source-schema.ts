@@ -19,6 +19,7 @@ const anyType = v.variant('kind', [
 
 const encoding = v.object({
   format: v.picklist(FORMATS),
+  isAssumed: flag,
   delimiter: text,
   isUnwrapped: flag,
   isRecord: flag,

@@ -22,6 +22,8 @@ export type Column = ColumnDefinition
 /** How a key or a value is stored. */
 export interface Encoding {
   readonly format: Format
+  /** True if the declaration names no format, so that data which fits another one as well is refused. */
+  readonly isAssumed?: boolean
   /** For `DELIMITED`. Default: a comma. */
   readonly delimiter?: string
   /** True if a single column is serialized as a bare value rather than as a field of an object. */

@@ -32,8 +32,6 @@ export interface TopicInspector {
   isCompacted(topic: string): Promise<boolean>
   /** What a capture in table mode has declared about this topic. */
   describedSchemas(topic: string): Promise<TableSchemas | null>
-  /** The key of the newest record that has a value. */
-  newestKey(topic: string): Promise<Buffer | null>
   /** The types of the newest row, if it is Connect's JSON with embedded schemas. */
   embeddedTypes(topic: string): Promise<EmbeddedTypes | null>
   /**
@@ -62,9 +60,6 @@ export function topicInspector(environment: Environment): TopicInspector {
       if (descriptor?.schemas === undefined || !(await fetchTopicRights(kafka, topic)).mayRead) return null
       const current = await kafka.admin().topics.describe(topic).catch(ignoreInaccessible)
       return current?.[0]?.id === descriptor.topicId ? descriptor.schemas : null
-    },
-    async newestKey(topic) {
-      return (await newestRow(topic, environment).catch(ignoreInaccessible))?.key ?? null
     },
     async embeddedTypes(topic) {
       const row = await newestRow(topic, environment).catch(ignoreInaccessible)

@@ -14,20 +14,23 @@ const MAX_NUMBER_TEXT_BYTES = 32
 const MINUS = 0x2d
 
 /** True for a number as `ottla produce` and most tools write it. */
-export function isNumberText(bytes: Buffer): boolean {
+function isNumberText(bytes: Buffer): boolean {
   // The first byte spares small binary numbers the conversion.
   return (
     bytes[0]! >= MINUS && bytes.length <= MAX_NUMBER_TEXT_BYTES && /^-?\d+(?:\.\d+)?$/.test(bytes.toString('latin1'))
   )
 }
 
-export function fromKafka(bytes: Buffer, { kind }: SqlType): Value {
+/** See `Encoding` for `isAssumed`. */
+export function fromKafka(bytes: Buffer, { kind }: SqlType, isAssumed = false): Value {
   if (kind === 'STRING') return bytes.toString()
   if (kind === 'BYTES') return Buffer.from(bytes)
   // Four digits can also be a binary integer, but eight are as good as impossible.
-  if ((bytes.length !== FIXED_SIZES[kind] || kind !== 'INTEGER') && isNumberText(bytes)) {
+  const mayBeBinary = kind === 'INTEGER' && bytes.length === FIXED_SIZES[kind]
+  if ((isAssumed || !mayBeBinary) && isNumberText(bytes)) {
+    const remedy = isAssumed ? "key_format = 'json'" : "the format 'json' instead"
     throw new BadRecord(
-      `expected a binary ${kind} in the KAFKA format, but found a number as text. Declare the format 'json' instead`,
+      `expected a binary ${kind} in the KAFKA format, but found a number as text. Declare ${remedy}${mayBeBinary ? ", or 'kafka' if the keys are binary" : ''}`,
     )
   }
   if (bytes.length !== FIXED_SIZES[kind]) {

@@ -258,7 +258,7 @@ function readColumns(
   const { source, record, reader } = input
   const onRounded = (message: string): void => void (input.rounding ??= message)
   const { headers } = record
-  const { format, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
+  const { format, isAssumed, isUnwrapped, isEnvelope, delimiter = ',' } = source[part]
   const unwrap = reportingRounding(onRounded, unwrapperFor(source[part]))
   const all = (values: readonly Value[]): JsonObject =>
     objectOf(
@@ -276,7 +276,9 @@ function readColumns(
         return coerceFields(plainProtobufCodec(source[part], columns).decode(bytes), columns, '', unwrap)
       }
       const values =
-        format === 'KAFKA' ? [fromKafka(bytes, columns[0]!.type)] : fromDelimited(bytes.toString(), columns, delimiter)
+        format === 'KAFKA'
+          ? [fromKafka(bytes, columns[0]!.type, isAssumed)]
+          : fromDelimited(bytes.toString(), columns, delimiter)
       if (hasReplacedBytes(values, bytes)) onRounded(`the ${part} is not UTF-8 text, and only BYTES can hold it`)
       return all(values)
     })

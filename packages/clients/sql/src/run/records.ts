@@ -324,7 +324,7 @@ export class RecordReader {
         const typed = format === undefined ? withDatabaseTypes(value, result.writer.known) : value
         // A generated schema numbers its fields by position, so a number says nothing about a rename.
         if (this.#evolution === undefined || headers[CAPTURE_TIME_HEADER] !== undefined) return typed
-        return this.#evolution.apply(typed, `${topic}-${part}`, result.writer.known, format !== undefined)
+        return this.#evolution.apply(typed, `${topic}-${part}`, result.writer, format !== undefined)
       }
       case 'plain':
         return mask === null ? undefined : MASKED

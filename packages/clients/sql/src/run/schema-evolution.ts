@@ -1,18 +1,25 @@
 /** Lets a query find a field in the records of other schema versions: under another name, or as its default. */
 import { type Awaitable, after, readFailureCause } from '@ottla/base'
-import { AddedDefaults, type KnownSchema, otherFieldNames, type RegistryClient } from '@ottla/schema'
+import {
+  AddedDefaults,
+  FieldRenamer,
+  type FramedValue,
+  type KnownSchema,
+  otherFieldNames,
+  type RegistryClient,
+} from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { Time } from '../functions/time.ts'
 import { expressionsOf, type Select, type Value } from '../language/syntax.ts'
-import { isObject } from '../plan/row.ts'
 import type { Field } from '../types/type.ts'
 
 type Registry = Pick<RegistryClient, 'idsOf' | 'byId'>
-type Names = ReadonlyMap<string, ReadonlySet<string>>
 
 interface Changes {
-  readonly names: Names
+  readonly renamer: FieldRenamer
   readonly latest: KnownSchema
+  /** By the full name of a field that `latest` has renamed. */
+  readonly latestNames: ReadonlyMap<string, ReadonlySet<string>>
 }
 
 export class SchemaEvolution {
@@ -38,15 +45,20 @@ export class SchemaEvolution {
   }
 
   /**
-   * Adds the fields of other versions to a value. Without a declaration, an Avro value takes the form of the latest
+   * Adds the fields of other versions to a value. Without a declaration, a value takes the form of the latest
    * version, and has other names only if the query uses them.
    */
-  apply(value: Value, subject: string, known: KnownSchema, isDeclared: boolean): Awaitable<Value> {
+  apply(value: Value, subject: string, writer: FramedValue, isDeclared: boolean): Awaitable<Value> {
+    const { known } = writer
     const isUsed = (name: string): boolean => isDeclared || this.#mentioned.has(name.toUpperCase())
     const isWanted = (name: string): boolean => isUsed(name) || this.#columnNames.get(subject)?.has(name) !== false
-    return after(this.#changesBySubject.get(subject)?.get(known) ?? this.#load(subject, known), ({ names, latest }) => {
-      const filled = this.#defaults.apply(value, known, latest, { isWanted, renames: !isDeclared }) as Value
-      return names.size === 0 ? filled : withOtherNames(filled, names, isUsed)
+    return after(this.#changesBySubject.get(subject)?.get(known) ?? this.#load(subject, known), (changes) => {
+      const { renamer, latest, latestNames } = changes
+      const filled = this.#defaults.apply(value, known, latest, { isWanted, renames: !isDeclared })
+      return renamer.apply(writer, filled, (present, all, fullName) => {
+        const [latestName = present] = isDeclared ? [] : (latestNames.get(fullName) ?? [])
+        return [isWanted(latestName) ? latestName : present, ...all.filter(isUsed)]
+      }) as Value
     })
   }
 
@@ -62,7 +74,11 @@ export class SchemaEvolution {
       )
     }
     const latest = versions.at(-1) ?? known
-    const changes = { names: withReverse(otherFieldNames(known, versions)), latest }
+    const changes = {
+      renamer: new FieldRenamer(otherFieldNames(known, versions)),
+      latest,
+      latestNames: otherFieldNames(known, versions.slice(-1)),
+    }
     this.#changesBySubject.set(subject, (this.#changesBySubject.get(subject) ?? new WeakMap()).set(known, changes))
     return changes
   }
@@ -72,24 +88,4 @@ function namesIn({ name, type }: Field): string[] {
   let inner = type
   while ('item' in inner) inner = inner.item
   return [name, ...(inner.kind === 'STRUCT' ? inner.fields.flatMap(namesIn) : [])]
-}
-
-/** A field that has taken a later name must still lead to all its others. */
-function withReverse(names: Names): Names {
-  const renamed = [...names].flatMap(([name, others]) =>
-    Array.from(others, (other) => [other, new Set([name, ...others])] as const),
-  )
-  return new Map([...renamed, ...names])
-}
-
-function withOtherNames(value: Value, names: Names, isWanted: (name: string) => boolean): Value {
-  if (Array.isArray(value)) return value.map((item: Value) => withOtherNames(item, names, isWanted))
-  if (!isObject(value)) return value
-  return Object.fromEntries(
-    Object.entries(value).flatMap(([name, field]) => {
-      const others = [...(names.get(name) ?? [])].filter((other) => isWanted(other) && !Object.hasOwn(value, other))
-      const converted = withOtherNames(field, names, isWanted)
-      return [name, ...others].map((each) => [each, converted])
-    }),
-  )
 }
