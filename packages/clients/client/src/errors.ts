@@ -136,6 +136,13 @@ export function toKafkaError(error: unknown, details: KafkaErrorDetails = {}): E
   return toError(error)
 }
 
+/** Returns a copy of a connection's error whose message and reason end with another sentence. */
+export function withNote(error: KafkaError, note: string, cause: unknown = error.cause): KafkaError {
+  const { code, message, reason, errorCode, retriable, request, address } = error
+  const details = { errorCode, retriable, request: request ?? undefined, address: address ?? undefined, cause }
+  return new KafkaError(code, `${message} ${note}`, { ...details, reason: `${reason} ${note}` })
+}
+
 /** Application code can throw anything, including null and objects that cannot be converted to a string. */
 export function toError(thrown: unknown): Error {
   if (thrown instanceof Error) return thrown

@@ -2,7 +2,7 @@ import { type Address, BufferPool, formatAddress, VERSION } from '@ottla/base'
 import { Channel, type ChannelOptions, ReadBuffer, type Traffic } from '@ottla/net'
 import { ErrorCode } from '@ottla/protocol'
 import { notify } from '../callbacks.ts'
-import { KafkaError, toKafkaError } from '../errors.ts'
+import { KafkaError, toKafkaError, withNote } from '../errors.ts'
 import type { ClientMetrics } from '../metrics.ts'
 import type { ClientWorld } from '../world.ts'
 import {
@@ -133,8 +133,8 @@ export class Channels {
     }))
     if (first === undefined) return null
     const error = toKafkaError(first.lastError, { request, address: first.at })
-    if (others.length > 0) error.message += ` Also unreachable: ${others.map(({ at }) => at).join(', ')}.`
-    return error
+    if (others.length === 0 || !(error instanceof KafkaError)) return error
+    return withNote(error, `Also unreachable: ${others.map(({ at }) => at).join(', ')}.`)
   }
 
   /** Closes the channels of a lane, for example when its consumer is closed. */

@@ -115,6 +115,13 @@ describe('the engine with a real node', () => {
     })
   })
 
+  it('names the other unreachable addresses, also in the reason', async () => {
+    const engine = connect({ brokers: ['127.0.0.1:1', '127.0.0.1:2'], callTimeoutMs: 2000 })
+    const text: unknown = expect.stringMatching(/ Also unreachable: 127\.0\.0\.1:[12]\.$/)
+    await engine.topics(['orders']).catch(() => {})
+    expect(engine.problem('Metadata')).toMatchObject({ message: text, reason: text })
+  })
+
   it('continues with the next address when the first one does not work', async () => {
     const engine = connect({ brokers: ['127.0.0.1:1', ...kafka.brokers], callTimeoutMs: 10_000 })
     expect((await engine.topics(['orders']))[0]?.name).toBe('orders')

@@ -9,7 +9,7 @@ import {
   type RequestType,
 } from '@ottla/protocol'
 import { callProvider } from '../callbacks.ts'
-import { brokerError, isOutage, KafkaError, toKafkaError } from '../errors.ts'
+import { brokerError, isOutage, KafkaError, toKafkaError, withNote } from '../errors.ts'
 import type { ClientMetrics } from '../metrics.ts'
 import type { ClientWorld } from '../world.ts'
 import { Channels, parseAddress } from './channels.ts'
@@ -447,10 +447,11 @@ export class Engine {
     const advertised = channel !== null && this.metadata.brokers.size > 0 && channel.lastError === error
     if (!advertised || !(failure instanceof KafkaError) || error instanceof UnsupportedRequestError) return failure
     if (this.#bootstrap.some((seed) => formatAddress(seed) === address)) return failure
-    const message =
-      `${failure.message} The cluster is reachable, but advertises this address for its broker. If the address is wrong for ` +
-      'this machine, change `advertised.listeners` of the broker.'
-    return new KafkaError(failure.code, message, { ...errorDetails(failure), cause: error })
+    return withNote(
+      failure,
+      'The cluster is reachable, but advertises this address for its broker. If the address is wrong for this machine, change `advertised.listeners` of the broker.',
+      error,
+    )
   }
 }
 
@@ -462,16 +463,6 @@ interface PendingRefresh {
   readonly names: Set<string>
   create: boolean
   readonly done: Promise<void>
-}
-
-function errorDetails(failure: KafkaError): {
-  errorCode: number
-  retriable: boolean
-  request?: string
-  address?: string
-} {
-  const { errorCode, retriable, request, address } = failure
-  return { errorCode, retriable, ...(request === null ? {} : { request }), ...(address === null ? {} : { address }) }
 }
 
 function topLevelError(response: { readonly errorCode?: number }): number {
