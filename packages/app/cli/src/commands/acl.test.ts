@@ -36,6 +36,11 @@ it('adds, shows and deletes ACLs', async () => {
     code: 3,
     err: 'ottla: ACL "allow carol read topic orders" does not exist.\n',
   })
+  // A missing ACL must not leave the later ones in force.
+  expect(await run('acl', 'delete', ...carol, '--group', 'billing')).toMatchObject({
+    code: 3,
+    out: 'deleted: allow carol read group billing\n',
+  })
 })
 
 it.each([

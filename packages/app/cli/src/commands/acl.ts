@@ -71,11 +71,12 @@ Examples:
     .action(async (operations: string[], options: AclOptions) => {
       const aclsToDelete = aclsOf(operations, options)
       await withKafka(options, async (kafka) => {
+        const missing: string[] = []
         for (const acl of aclsToDelete) {
-          const deleted = await kafka.admin().acls.delete(acl)
-          if (deleted.length === 0) throw new CliError(`ACL "${formatAcl(acl)}" does not exist.`, { exitCode: 3 })
-          print(`deleted: ${formatAcl(acl)}\n`)
+          if ((await kafka.admin().acls.delete(acl)).length > 0) print(`deleted: ${formatAcl(acl)}\n`)
+          else missing.push(`ACL "${formatAcl(acl)}" does not exist.`)
         }
+        if (missing.length > 0) throw new CliError(missing.join(' '), { exitCode: 3 })
       })
     })
 }
