@@ -65,7 +65,17 @@ async function planSettings(call: Call, resource: ConfigResource): Promise<Previ
   const current = await fetchSettings(call, resource)
   const settings = changedSettings(call, current, type === 'broker' ? 'dynamic-broker' : type)
   if (settings.length === 0) return { warnings: ['The settings would not change.'] }
-  // No `validateOnly` request, because the audit log would list it like a change.
+  // The audit log lists each validation, and a confirmed change validates itself.
+  if (call.query.has('preview')) {
+    const change = validateInput(SettingsChange, call.body)
+    await call.kafka
+      .admin()
+      .configs.change(
+        resource,
+        { set: change.set, reset: change.reset },
+        { validateOnly: true, totalTimeoutMs: TIMEOUT_MS, signal: call.signal },
+      )
+  }
   const cleanupPolicy = current.entries.find((entry) => entry.name === 'cleanup.policy')?.value ?? null
   const loss = await describeRetentionLoss(call, settings, cleanupPolicy)
   const basis = [settings, type === 'topic' && (await fetchTopicId(call))]

@@ -173,6 +173,12 @@ it('does not replace a password when adding a user, or add a user when changing 
   expect([await save('alice', true), await save('alice'), await save('bob')]).toEqual([{}, {}, {}])
 })
 
+it('refuses an invalid setting in its preview', async () => {
+  const { url } = await setUp()
+  const preview = await send(url, 'PATCH topics/orders/settings?preview=1', { set: { 'retention.ms': '30,000' } })
+  expect(preview).toMatchObject({ error: { code: 'INVALID_CONFIG' } })
+})
+
 it('explains a refusal without the names of the protocol', async () => {
   const { url } = await setUp()
   expect(await send(url, 'PATCH topics/orders/settings', { set: { 'max.message.bytes': 'big' } })).toEqual({
