@@ -62,36 +62,38 @@ export interface Outage {
   readonly message: string
 }
 
+export type ProblemKind =
+  | 'offline'
+  | 'broker'
+  | 'controller'
+  | 'directory'
+  | 'disk'
+  | 'replicas'
+  | 'behind'
+  | 'stopped'
+  | 'out-of-range'
+  | 'failed-records'
+  | 'data-loss'
+  | 'damage'
+  | 'tiering'
+  | 'uploads'
+  | 'hanging-transaction'
+  | 'long-transaction'
+  | 'hot-partition'
+  | 'mirror-failed'
+  | 'mirror-waiting'
+  | 'mirror-lag'
+  | 'mirror-contact'
+  | 'connector'
+
 export interface Problem {
-  readonly kind:
-    | 'offline'
-    | 'broker'
-    | 'controller'
-    | 'directory'
-    | 'disk'
-    | 'replicas'
-    | 'behind'
-    | 'stopped'
-    | 'out-of-range'
-    | 'failed-records'
-    | 'data-loss'
-    | 'damage'
-    | 'tiering'
-    | 'uploads'
-    | 'hanging-transaction'
-    | 'long-transaction'
-    | 'hot-partition'
-    | 'mirror-failed'
-    | 'mirror-waiting'
-    | 'mirror-lag'
-    | 'mirror-contact'
-    | 'connector'
+  readonly kind: ProblemKind
   readonly isBad: boolean
   /** A topic, a group, a connector, a mirror or the id of a broker. */
   readonly subject: string
   readonly text: string
-  /** When the cluster says that it began, or else when the console first saw it. null for a connector. */
-  readonly since: number | null
+  /** When the cluster says that it began, or else when the console first saw it. */
+  readonly since: number
 }
 
 export interface ClusterEvent {

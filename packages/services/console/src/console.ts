@@ -7,7 +7,6 @@ import { routes } from './api/routes.ts'
 import { AllBrokers } from './brokers/all-brokers.ts'
 import type { LocalBroker } from './brokers/own-broker.ts'
 import { ConnectClusters } from './connect/clusters.ts'
-import { FailedConnectors } from './connect/failed.ts'
 import { Demo } from './demo/demo.ts'
 import { DeclaredTopics } from './flow/declared.ts'
 import { TaggedTopics } from './flow/tagged-topics.ts'
@@ -100,7 +99,6 @@ export class Console {
     | 'reassigner'
     | 'brokers'
     | 'connectClusters'
-    | 'failedConnectors'
   >
 
   constructor(options: ConsoleOptions) {
@@ -112,7 +110,6 @@ export class Console {
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.probe)
-    const connectClusters = new ConnectClusters(worker, options.connectClusters)
     this.#tools = {
       kafka,
       producer: kafka.producer({ allowAutoTopicCreation: false }),
@@ -121,8 +118,7 @@ export class Console {
       thread: new SearchThread(clock, registry, options.searchLimit.threads, options.user ?? 'User:ANONYMOUS'),
       fetchSlots: new Semaphore(MAX_CONCURRENT_FETCHES),
       cpu: new CpuQuota(clock),
-      connectClusters,
-      failedConnectors: new FailedConnectors(connectClusters, clock),
+      connectClusters: new ConnectClusters(worker, options.connectClusters),
       leaders,
       volumes: new VolumeHistograms(leaders),
       protoUploads: new ProtoUploads(),
@@ -171,11 +167,10 @@ export class Console {
 
   /** Also cancels running reassignments. */
   async close(): Promise<void> {
-    const { watcher, thread, demo, reassigner, failedConnectors, kafka } = this.#tools
+    const { watcher, thread, demo, reassigner, kafka } = this.#tools
     await reassigner.stop()
     watcher.close()
     thread.close()
-    failedConnectors.close()
     await demo.stop()
     await kafka.close()
   }

@@ -1,5 +1,5 @@
 /** API types for charts, alerts and the audit log. This file may import only other API types. */
-import type { TimeSeries } from './api-types.ts'
+import type { ProblemKind, TimeSeries } from './api-types.ts'
 
 /** Metrics over time. Each series divides `spanMs` into equal buckets, newest last. */
 export interface Charts {
@@ -60,29 +60,7 @@ export interface AlertList {
   readonly alerts: readonly AlertRow[]
 }
 
-export type AlertKind =
-  | 'outage'
-  | 'offline'
-  | 'broker'
-  | 'controller'
-  | 'directory'
-  | 'disk'
-  | 'replicas'
-  | 'behind'
-  | 'stopped'
-  | 'out-of-range'
-  | 'failed-records'
-  | 'data-loss'
-  | 'damage'
-  | 'tiering'
-  | 'uploads'
-  | 'hanging-transaction'
-  | 'long-transaction'
-  | 'hot-partition'
-  | 'mirror-failed'
-  | 'mirror-waiting'
-  | 'mirror-lag'
-  | 'mirror-contact'
+export type AlertKind = 'outage' | ProblemKind
 
 export interface AlertRule {
   readonly kind: AlertKind
@@ -97,7 +75,7 @@ export interface AlertRule {
 
 export interface AlertRow {
   readonly kind: AlertKind
-  /** A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage. */
+  /** A topic, a group, a connector, a mirror or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
   readonly text: string
   readonly since: number

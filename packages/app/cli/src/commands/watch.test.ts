@@ -44,6 +44,22 @@ it('ottla watch reports a broker failure and recovery, and retries the webhook',
   chat.close()
 })
 
+it('reports a failed connector, and a worker that it cannot check', async () => {
+  await using server = await startKafka()
+  const connector = { state: 'FAILED', worker_id: 'here:8083', trace: 'Error: no such table' }
+  const statuses = { shop: { status: { name: 'shop', connector, tasks: [], type: 'sink' } } }
+  const worker = createServer((_, response) => response.end(JSON.stringify(statuses))).listen(0, '127.0.0.1')
+  await once(worker, 'listening')
+  const url = `http://127.0.0.1:${(worker.address() as AddressInfo).port}`
+  const args = ['-b', server.bootstrapServers, '--connect', url, '--after', '0s', '--every', '100ms']
+  const watching = new Ottla(['watch', ...args])
+  await watching.says('Problem: Connector shop has failed: no such table')
+  worker.close()
+  await expect.poll(() => watching.err).toContain('not checked: the connectors (no Kafka Connect worker')
+  watching.child.kill('SIGINT')
+  expect((await watching.ended).out).not.toContain('Resolved')
+})
+
 // On Windows, `kill` terminates a process instead of delivering SIGINT.
 it.skipIf(process.platform === 'win32')('exits on Ctrl-C without waiting for the next poll', async () => {
   await using server = await startKafka()

@@ -13,6 +13,7 @@ import { Webhook } from '../output/webhook.ts'
 
 interface WatchOptions extends ClusterOptions {
   readonly webhook?: string
+  readonly connect?: string
   readonly after: string
   readonly every: string
 }
@@ -24,6 +25,7 @@ export function watch(command: Command): void {
       '--webhook <url>',
       'also post each alert to this URL as JSON with a "text" field (Slack, Mattermost, Google Chat)',
     )
+    .option('--connect <url>', 'also report the failed connectors of this Kafka Connect REST URL')
     .option('--after <duration>', 'report only problems that persist this long', '30s')
     .option('--every <duration>', 'interval between checks', '10s')
     .addHelpText(
@@ -45,7 +47,7 @@ async function run(options: WatchOptions): Promise<void> {
   const clock = new NodeClock()
   const stop = new ShutdownSignal()
   await withKafka(options, async (kafka) => {
-    const alerts = new Alerts(kafka, clock, afterMs)
+    const alerts = new Alerts(kafka, clock, afterMs, options.connect)
     printNote('watching; Ctrl-C ends')
     let isOver = false
     void stop.requested.then(() => {

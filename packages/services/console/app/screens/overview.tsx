@@ -166,11 +166,7 @@ function ProblemList({ data: { problems, time } }: { readonly data: OverviewData
                 <span class="name">{kind === 'broker' ? `Broker ${subject}` : subject}</span> {text}
               </span>
               <span class="dim wide">
-                {since !== null && (
-                  <>
-                    for <Duration ms={Math.max(0, time - since)} />
-                  </>
-                )}
+                for <Duration ms={Math.max(0, time - since)} />
               </span>
               <a class="button small" href={problemHref(kind, subject)}>
                 {action}

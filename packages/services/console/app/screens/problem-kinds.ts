@@ -1,10 +1,9 @@
-import type { Problem } from '../../src/api-types.ts'
 import { hrefOf } from '../../src/http/group-path.ts'
 import type { AlertKind } from '../../src/operation-types.ts'
 
 /** The label and detail page of each problem kind. The subject goes between `href` and `tab`. */
 export const PROBLEM_KINDS: Readonly<
-  Record<AlertKind | Problem['kind'], readonly [word: string, action: string, href: string, tab?: string]>
+  Record<AlertKind, readonly [word: string, action: string, href: string, tab?: string]>
 > = {
   outage: ['No response', 'Open cluster', '/cluster#'],
   offline: ['Offline', 'Open topic', '/topics/', '/partitions'],
@@ -32,7 +31,7 @@ export const PROBLEM_KINDS: Readonly<
 }
 
 /** The page that shows the details of a problem. */
-export function problemHref(kind: keyof typeof PROBLEM_KINDS, subject: string): string {
+export function problemHref(kind: AlertKind, subject: string): string {
   const [, , href, tab = ''] = PROBLEM_KINDS[kind]
   return `${hrefOf(href, subject)}${tab}`
 }

@@ -1,5 +1,5 @@
 import type { Overview, Problem } from '../api-types.ts'
-import type { ConnectorHealth } from '../connect/failed.ts'
+import type { AlertKind } from '../operation-types.ts'
 import { describeUnchecked } from '../watch/alerts.ts'
 import { CLUSTER_DENIED_TEXT, type ClusterSnapshot, knownBrokers } from '../watch/snapshot.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -11,13 +11,14 @@ const SHOWN_EVENTS = 8
 export function buildOverview(
   snapshot: ClusterSnapshot,
   watcher: Watcher,
-  connectors: ConnectorHealth,
   more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'displayName' | 'access' | 'isDemoRunning'>,
+  isShown: (kind: AlertKind) => boolean = () => true,
 ): Overview {
   const { history, events, outage } = watcher
   const { cluster, groups, time } = snapshot
   const topics = Array.from(snapshot.topics.values(), ({ info }) => info).filter(({ isInternal }) => !isInternal)
-  const problems = watcher.problems.flatMap(({ kind, isBad, subject, text, since, state }): Problem[] =>
+  const active = watcher.problems.filter(({ kind }) => isShown(kind))
+  const problems = active.flatMap(({ kind, isBad, subject, text, since, state }): Problem[] =>
     kind === 'outage' || state !== 'present' ? [] : [{ kind, isBad, subject, text, since }],
   )
   return {
@@ -32,9 +33,9 @@ export function buildOverview(
     hasUnknownLag: watcher.unchecked.some(({ kinds }) => kinds.includes('behind')),
     hasHiddenTopics: watcher.visibility.hasHiddenTopics,
     isClusterDenied: [...snapshot.storage.failures.values()].includes(CLUSTER_DENIED_TEXT),
-    problems: [...connectors.problems, ...problems].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
-    unchecked: [...describeUnchecked(watcher), ...connectors.unchecked],
-    activeAlerts: watcher.problems.filter(({ state }) => state !== 'superseded').length,
+    problems: problems.sort((a, b) => Number(b.isBad) - Number(a.isBad)),
+    unchecked: describeUnchecked(watcher.unchecked.filter(({ kinds }) => kinds.length === 0 || kinds.some(isShown))),
+    activeAlerts: active.filter(({ state }) => state !== 'superseded').length,
     readers: groupRows(snapshot, watcher).slice(0, MAX_SHOWN_GROUPS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {

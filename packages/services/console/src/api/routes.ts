@@ -1,10 +1,9 @@
 /** The API's route table. */
 import type { Overview } from '../api-types.ts'
-import { NO_CONNECTORS } from '../connect/failed.ts'
 import type { Route } from '../http/route.ts'
 import { guardRecords } from '../records/guard.ts'
 import { accessRoutes } from './access.ts'
-import { alertRoutes } from './alerts.ts'
+import { alertRoutes, prepareChecks } from './alerts.ts'
 import { auditRoutes } from './audit.ts'
 import { catalogRoutes } from './catalog.ts'
 import { chartRoutes } from './charts.ts'
@@ -39,18 +38,11 @@ export const routes: readonly Route[] = [
     summary: 'Cluster health and current problems',
     responseType: 'Overview',
     run: async (call): Promise<Overview> => {
-      const { watcher, failedConnectors, isAdministrator, bootstrap, command, user, displayName, access, demo } = call
+      const { watcher, bootstrap, command, user, displayName, access, demo } = call
+      const isShown = await prepareChecks(call)
       const snapshot = await watcher.latest()
-      // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
-      const connectors = isAdministrator && snapshot.hasConnect ? failedConnectors.health() : NO_CONNECTORS
-      return buildOverview(snapshot, watcher, connectors, {
-        bootstrap,
-        command,
-        user,
-        displayName,
-        access,
-        isDemoRunning: demo.isRunning || hasDemo(snapshot),
-      })
+      const isDemoRunning = demo.isRunning || hasDemo(snapshot)
+      return buildOverview(snapshot, watcher, { bootstrap, command, user, displayName, access, isDemoRunning }, isShown)
     },
   },
   {

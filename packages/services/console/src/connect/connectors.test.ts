@@ -52,7 +52,8 @@ it('shows failed connectors, and no passwords', async () => {
     await broker.stop()
   })
   const address = `http://127.0.0.1:${(worker.address() as AddressInfo).port}`
-  const url = await serveConsole(broker.bootstrapServers, undefined, address)
+  const rights = { isAdministrator: true, maySeeCluster: true }
+  const url = await serveConsole(broker.bootstrapServers, undefined, address, undefined, { rights })
   const get = async (path: string): Promise<unknown> => await (await fetch(url + path)).json()
   // Nobody uses Connect yet. A request would start the worker of `ottla dev`.
   await get('/api/overview')
@@ -66,6 +67,12 @@ it('shows failed connectors, and no passwords', async () => {
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).problems)
     .toMatchObject([{ kind: 'connector', subject: 'shop', text: 'has failed: no field id' }])
+  const alert = { kind: 'connector', text: 'Connector shop has failed: no field id', until: null }
+  expect(await get('/api/alerts')).toMatchObject({ alerts: [alert] })
+  expect(await get('/api/overview')).toMatchObject({ activeAlerts: 1 })
+  rights.isAdministrator = false
+  expect(JSON.stringify([await get('/api/alerts'), await get('/api/overview')])).not.toMatch(/connector|shop/)
+  rights.isAdministrator = true
   expect(await get('/api/flow')).toMatchObject({ failedConnectors: ['shop'] })
   const { entries } = (await get('/api/connectors/shop/settings')) as Settings
   const secrets = entries.filter(({ isSecret }) => isSecret).map(({ name, value }) => [name, value])
@@ -100,6 +107,7 @@ it('shows failed connectors, and no passwords', async () => {
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).unchecked, { timeout: 30_000 })
     .toContainEqual(expect.stringMatching(/^the connectors \(no Kafka Connect worker/))
+  expect(await get('/api/alerts')).toMatchObject({ alerts: [{ kind: 'connector', until: null, isUnknown: true }] })
   const none = await serveConsole(broker.bootstrapServers)
   expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }

@@ -227,78 +227,81 @@ export const schemas: Readonly<Record<string, object>> = {
       "message"
     ]
   },
+  "ProblemKind": {
+    "anyOf": [
+      {
+        "const": "offline"
+      },
+      {
+        "const": "broker"
+      },
+      {
+        "const": "controller"
+      },
+      {
+        "const": "directory"
+      },
+      {
+        "const": "disk"
+      },
+      {
+        "const": "replicas"
+      },
+      {
+        "const": "behind"
+      },
+      {
+        "const": "stopped"
+      },
+      {
+        "const": "out-of-range"
+      },
+      {
+        "const": "failed-records"
+      },
+      {
+        "const": "data-loss"
+      },
+      {
+        "const": "damage"
+      },
+      {
+        "const": "tiering"
+      },
+      {
+        "const": "uploads"
+      },
+      {
+        "const": "hanging-transaction"
+      },
+      {
+        "const": "long-transaction"
+      },
+      {
+        "const": "hot-partition"
+      },
+      {
+        "const": "mirror-failed"
+      },
+      {
+        "const": "mirror-waiting"
+      },
+      {
+        "const": "mirror-lag"
+      },
+      {
+        "const": "mirror-contact"
+      },
+      {
+        "const": "connector"
+      }
+    ]
+  },
   "Problem": {
     "type": "object",
     "properties": {
       "kind": {
-        "anyOf": [
-          {
-            "const": "offline"
-          },
-          {
-            "const": "broker"
-          },
-          {
-            "const": "controller"
-          },
-          {
-            "const": "directory"
-          },
-          {
-            "const": "disk"
-          },
-          {
-            "const": "replicas"
-          },
-          {
-            "const": "behind"
-          },
-          {
-            "const": "stopped"
-          },
-          {
-            "const": "out-of-range"
-          },
-          {
-            "const": "failed-records"
-          },
-          {
-            "const": "data-loss"
-          },
-          {
-            "const": "damage"
-          },
-          {
-            "const": "tiering"
-          },
-          {
-            "const": "uploads"
-          },
-          {
-            "const": "hanging-transaction"
-          },
-          {
-            "const": "long-transaction"
-          },
-          {
-            "const": "hot-partition"
-          },
-          {
-            "const": "mirror-failed"
-          },
-          {
-            "const": "mirror-waiting"
-          },
-          {
-            "const": "mirror-lag"
-          },
-          {
-            "const": "mirror-contact"
-          },
-          {
-            "const": "connector"
-          }
-        ]
+        "$ref": "#/components/schemas/ProblemKind"
       },
       "isBad": {
         "type": "boolean"
@@ -311,15 +314,8 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "string"
       },
       "since": {
-        "anyOf": [
-          {
-            "type": "number"
-          },
-          {
-            "type": "null"
-          }
-        ],
-        "description": "When the cluster says that it began, or else when the console first saw it. null for a connector."
+        "type": "number",
+        "description": "When the cluster says that it began, or else when the console first saw it."
       }
     },
     "required": [
@@ -4508,67 +4504,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "outage"
       },
       {
-        "const": "offline"
-      },
-      {
-        "const": "broker"
-      },
-      {
-        "const": "controller"
-      },
-      {
-        "const": "directory"
-      },
-      {
-        "const": "disk"
-      },
-      {
-        "const": "replicas"
-      },
-      {
-        "const": "behind"
-      },
-      {
-        "const": "stopped"
-      },
-      {
-        "const": "out-of-range"
-      },
-      {
-        "const": "failed-records"
-      },
-      {
-        "const": "data-loss"
-      },
-      {
-        "const": "damage"
-      },
-      {
-        "const": "tiering"
-      },
-      {
-        "const": "uploads"
-      },
-      {
-        "const": "hanging-transaction"
-      },
-      {
-        "const": "long-transaction"
-      },
-      {
-        "const": "hot-partition"
-      },
-      {
-        "const": "mirror-failed"
-      },
-      {
-        "const": "mirror-waiting"
-      },
-      {
-        "const": "mirror-lag"
-      },
-      {
-        "const": "mirror-contact"
+        "$ref": "#/components/schemas/ProblemKind"
       }
     ]
   },
@@ -4610,7 +4546,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "subject": {
         "type": "string",
-        "description": "A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage."
+        "description": "A topic, a group, a connector, a mirror or the id of a broker. Empty for a disk and for an outage."
       },
       "text": {
         "type": "string"

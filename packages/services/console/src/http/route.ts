@@ -9,7 +9,6 @@ import type { AuthorizerSettings } from '@ottla/protocol'
 import type { Access, Permission } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/all-brokers.ts'
 import type { ConnectClusters } from '../connect/clusters.ts'
-import type { FailedConnectors } from '../connect/failed.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { DeclaredTopics } from '../flow/declared.ts'
 import type { TaggedTopics } from '../flow/tagged-topics.ts'
@@ -47,7 +46,6 @@ export interface Call {
   readonly reassigner: ReassignmentRunner
   /** null if this console does not manage connectors. */
   readonly connectClusters: ConnectClusters
-  readonly failedConnectors: FailedConnectors
   /** The logged-in principal. null without authentication. */
   readonly user: string | null
   readonly displayName: string | null

@@ -1,14 +1,15 @@
 /** Reports when cluster problems begin and resolve. Works without a browser. */
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
+import { ConnectClusters } from '../connect/clusters.ts'
 import type { AlertKind } from '../operation-types.ts'
-import { type ActiveProblem, problemKey } from './checks.ts'
+import { type ActiveProblem, type CheckUnknown, problemKey } from './checks.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
   /** `outage`: no broker responds. */
   readonly kind: AlertKind
-  /** A topic, a group, a mirror or the id of a broker. Empty for a disk and for an outage. */
+  /** A topic, a group, a connector, a mirror or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
   readonly isOver: boolean
   /** In ms since 1970. */
@@ -45,6 +46,7 @@ const SUBJECT_PREFIXES: Readonly<Record<AlertKind, string>> = {
   'mirror-waiting': 'Mirror ',
   'mirror-lag': 'Mirror ',
   'mirror-contact': 'Mirror ',
+  connector: 'Connector ',
   disk: '',
   controller: '',
   directory: '',
@@ -56,8 +58,9 @@ export class Alerts {
   readonly #changes: AlertDebouncer
 
   /** An alert fires after a problem has lasted `settleMs`, and resolves after it has been absent as long. */
-  constructor(kafka: Kafka, clock: Clock, settleMs: number) {
+  constructor(kafka: Kafka, clock: Clock, settleMs: number, connectUrl: string | null = null) {
     this.#watcher = new Watcher(kafka, clock)
+    this.#watcher.connectors.start(new ConnectClusters(connectUrl))
     this.#clock = clock
     this.#changes = new AlertDebouncer(settleMs)
   }
@@ -71,7 +74,7 @@ export class Alerts {
 
   /** The checks that could not run in the last poll. They raise no alerts. */
   get unchecked(): string[] {
-    return this.#watcher.outage === null ? describeUnchecked(this.#watcher) : []
+    return this.#watcher.outage === null ? describeUnchecked(this.#watcher.unchecked) : []
   }
 
   close(): void {
@@ -79,7 +82,7 @@ export class Alerts {
   }
 }
 
-export function describeUnchecked({ unchecked }: Watcher): string[] {
+export function describeUnchecked(unchecked: readonly CheckUnknown[]): string[] {
   return [...new Set(unchecked.map(({ text }) => text))]
 }
 

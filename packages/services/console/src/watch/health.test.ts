@@ -1,7 +1,6 @@
 import { hostOf, type Roles, SimCluster } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
 import { buildOverview } from '../api/overview.ts'
-import { NO_CONNECTORS } from '../connect/failed.ts'
 import { Watcher } from './watcher.ts'
 
 const AUTHORIZER = {
@@ -27,7 +26,7 @@ async function watchCluster(properties: Record<string, string>) {
     access: { role: null, isReadOnly: false },
     isDemoRunning: false,
   }
-  const look = async () => buildOverview(await cluster.clock.drive(watcher.latest()), watcher, NO_CONNECTORS, context)
+  const look = async () => buildOverview(await cluster.clock.drive(watcher.latest()), watcher, context)
   return { cluster, kafka, look }
 }
 

@@ -60,6 +60,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<AlertKind, string>> = {
   'mirror-waiting': 'A mirrored partition is waiting, or a mirror cannot copy a selected resource',
   'mirror-lag': `Mirror lag has reached ${MAX_MIRROR_LAG_MS / 1000} s`,
   'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_TIMEOUT_MS / 1000} s`,
+  connector: 'A connector or one of its tasks has failed, or keeps retrying',
 }
 
 export function runChecks(snapshot: ClusterSnapshot | null, watcher: Watcher): CheckResult[] {
@@ -83,6 +84,7 @@ export function runChecks(snapshot: ClusterSnapshot | null, watcher: Watcher): C
     ...watcher.transactions.check(snapshot),
     ...checkHotPartitions(snapshot, watcher.partitionWrites),
     ...watcher.mirrors.results,
+    ...watcher.connectors.results,
     watcher.visibility.check(),
   ]
 }

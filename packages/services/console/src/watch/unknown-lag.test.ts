@@ -1,7 +1,6 @@
 import { type Roles, SimCluster } from '@ottla/server/test-support'
 import { expect, it, onTestFinished } from 'vitest'
 import { buildOverview } from '../api/overview.ts'
-import { NO_CONNECTORS } from '../connect/failed.ts'
 import { AlertLog } from './alert-log.ts'
 import { Watcher } from './watcher.ts'
 
@@ -53,7 +52,7 @@ async function watchOrders() {
   const lookAfter = async (ms: number) => {
     await clock.drive(watcher.latest())
     await clock.runFor(ms)
-    return buildOverview(await clock.drive(watcher.latest()), watcher, NO_CONNECTORS, CONTEXT)
+    return buildOverview(await clock.drive(watcher.latest()), watcher, CONTEXT)
   }
   const activeAlerts = (afterMs: number) =>
     alerts.list(afterMs, clock.now()).alerts.filter(({ until }) => until === null)

@@ -5,6 +5,7 @@ import type { ClusterEvent, Outage } from '../api-types.ts'
 import { LivenessProbe } from '../brokers/liveness-probe.ts'
 import { BackupWatch } from './backup-watch.ts'
 import { type ActiveProblem, activeProblems, type CheckUnknown } from './checks.ts'
+import { ConnectorWatch } from './connector-watch.ts'
 import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { eventsBetween } from './events.ts'
 import { timeLagOf, totalLag } from './group-status.ts'
@@ -50,6 +51,7 @@ export class Watcher {
   readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
   readonly transactions: TransactionWatch = new TransactionWatch()
   readonly visibility: VisibilityWatch = new VisibilityWatch()
+  readonly connectors: ConnectorWatch = new ConnectorWatch()
   readonly mirrors: MirrorWatch
   readonly tiers: TierWatch
   readonly backups: BackupWatch
@@ -130,6 +132,7 @@ export class Watcher {
 
   close(): void {
     this.#isClosed = true
+    this.connectors.close()
     this.#timer?.cancel()
   }
 
@@ -155,6 +158,7 @@ export class Watcher {
         this.deadLetters.refresh(this.#kafka, snapshot),
         isAlertsOnly ? null : this.idleTopicTimestamps.refresh(this.#kafka, snapshot),
         this.mirrors.refresh(snapshot),
+        this.connectors.refresh(snapshot),
         this.tiers.refresh(snapshot),
         this.backups.refresh(snapshot),
       ])
