@@ -9,7 +9,11 @@ import type { Task } from './task.ts'
 const CAPTURED_TOPIC = { 'cleanup.policy': 'compact', 'message.timestamp.after.max.ms': '86400000' }
 
 /** A task whose source has one record, at offset 1, unless it is a `capture` with its own transactions. */
-async function setUp(exactlyOnce: 'enabled' | 'disabled', capture?: () => Iterable<SourceRecord[]>, boundary = 'connector') {
+async function setUp(
+  exactlyOnce: 'enabled' | 'disabled',
+  capture?: () => Iterable<SourceRecord[]>,
+  boundary = 'connector',
+) {
   const { kafka, faults, worker } = await startConnect({
     'exactly.once.source.support': exactlyOnce,
     'topic.tracking.enable': 'false',
