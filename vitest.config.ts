@@ -26,7 +26,10 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     expect: { poll: { timeout: 60_000 } },
-    tags: [{ name: 'long', description: 'Too slow for `npm test`. Runs in `npm run test:long`.' }],
+    tags: [
+      { name: 'long', description: 'Too slow for `npm test`. Runs in `npm run test:long`.' },
+      { name: 'heavy', description: 'A file whose long tests take over 30 s. CI omits them if the change is unknown.' },
+    ],
     // Node loads the TypeScript files itself. That is several times faster than Vite, but `vi.mock` does not work.
     experimental: { viteModuleRunner: false, nodeLoader: false },
     // Only code that runs in the process of a test counts, so the command and the browser's code look less tested.

@@ -108,7 +108,7 @@ describe('the selection', () => {
     expect(selectedFor([path])).toEqual(['docs/checks', 'docs/examples', 'docs/site', ...readers])
   })
 
-  test.each([[null], [['README.md', 'tsconfig.json']]])('the change %j runs both test suites in full', (paths) => {
+  test.each([[null], [['README.md', 'tsconfig.json']]])('the change %j runs both test suites', (paths) => {
     expect(selectedFor(paths)).toEqual(expect.arrayContaining(['check', 'test', 'long-tests', 'docs/site']))
     expect(selectedFor(paths)).not.toContain('docs/checks')
   })
@@ -133,6 +133,15 @@ describe('the selection', () => {
     expect(command).not.toMatch(/packages\/cluster|packages\/clients\/sql\//)
     expect(commandFor('vitest.config.ts')).toBe('npm run test:long')
     expect(commandFor('deploy/helm/values.yaml')).toBeUndefined()
+  })
+
+  test('only an unknown change omits the heavy tests', () => {
+    const commandsFor = (paths: string[] | null): string =>
+      select(stages, paths)
+        .selected.map(({ command }) => command)
+        .join()
+    expect(commandsFor(null)).toContain('!heavy')
+    expect(commandsFor(['packages/cluster/log/src/index.ts'])).not.toContain('heavy')
   })
 
   test('a nightly stage is listed instead of run', () => {

@@ -31,11 +31,17 @@ export function select(stages: readonly Stage[], paths: readonly string[] | null
     if (paths === null) return requiredBy !== undefined
     return hasMatch(code, [...(requiredBy ?? []), ...covers]) || hasMatch(prose, reads)
   }
-  const triggered = stages.filter(isTriggered).flatMap((stage) => (paths === null ? stage : narrowed(stage, code)))
+  const triggered = stages
+    .filter(isTriggered)
+    .flatMap((stage) => (paths === null ? sampled(stage) : narrowed(stage, code)))
   return {
     selected: triggered.filter(({ isNightly }) => isNightly !== true),
     nightly: triggered.filter(({ isNightly }) => isNightly === true),
   }
+}
+
+function sampled(stage: Stage): Stage {
+  return stage.sampleCommand === undefined ? stage : { ...stage, command: stage.sampleCommand }
 }
 
 /** Limits a suite to the packages that the change can affect. Shared tools and settings affect all of them. */

@@ -23,6 +23,8 @@ export interface Stage extends Triggers {
   readonly isPerPackage?: true
   /** A shell command whose last line is `N passed, N failed`. Without it, a test file in `interop/` runs. */
   readonly command?: string
+  /** Replaces `command` if the change is unknown. */
+  readonly sampleCommand?: string
   /** The test file in `interop/`. Default: the name of the stage. */
   readonly testFile?: string
   /** Additional environment variables. */
@@ -102,14 +104,15 @@ function interop(name: string, cost: number, triggers: Triggers): Stage {
 
 export const stages: readonly Stage[] = [
   { name: 'check', cost: 100, requiredBy: 'any code', command: 'npm run check' },
-  { name: 'test', cost: 220, requiredBy: 'any code', isAlone: true, command: 'npm test' },
+  { name: 'test', cost: 400, requiredBy: 'any code', isAlone: true, command: 'npm test' },
   {
     name: 'long-tests',
-    cost: 600,
+    cost: 900,
     requiredBy: 'any code',
     isAlone: true,
     isPerPackage: true,
     command: 'npm run test:long',
+    sampleCommand: "npm run test:long -- '--tagsFilter=!heavy'",
   },
   // Subsets of the stages above.
   { name: 'docs/checks', cost: 20, requiredBy: 'prose only', command: 'npm run check -- --docs' },
@@ -396,7 +399,7 @@ export const stages: readonly Stage[] = [
     covers: ['examples/orders/', 'tools/tutorial/', ...under('app', 'project/', 'testing/'), 'packages/core/io-sim/'],
     reads: ['docs/start/tutorial.md'],
   }),
-  interop('protocol/differential', 270, { requiredBy: BROKER }),
+  interop('protocol/differential', 270, { covers: BROKER }),
   interop('protocol/scenarios', 720, {
     covers: ['packages/cluster/broker/src/handlers/', 'packages/core/protocol/tables/apis/'],
   }),
@@ -446,8 +449,7 @@ export const stages: readonly Stage[] = [
   interop('sql/tutorials', 120, { covers: ['packages/clients/sql/'], isNightly: true }),
   // It reads the documents of earlier releases.
   interop('upgrade/programs', 120, {
-    requiredBy: [...SQL, ...KAFKAJS],
-    covers: ['interop/harness/releases.ts'],
+    covers: [...SQL, ...KAFKAJS, 'interop/harness/releases.ts'],
     reads: [],
   }),
   // `npm test` opens the fixtures that this stage writes.
@@ -494,7 +496,7 @@ export const stages: readonly Stage[] = [
   interop('streams/kills', 110, {
     covers: ['packages/clients/streams/', 'packages/clients/streams-state/'],
   }),
-  { ...interop('streams/life-cycle', 120, { requiredBy: APPLICATIONS }), env: { INTEROP_SERVER: 'ottla' } },
+  { ...interop('streams/life-cycle', 240, { covers: APPLICATIONS }), env: { INTEROP_SERVER: 'ottla' } },
   {
     ...interop('streams/life-cycle', 240, { covers: APPLICATIONS }),
     name: 'streams/life-cycle-kafka',

@@ -1,4 +1,8 @@
-/** Follows docs/operate/production.md in a shell, changing only its ports. */
+/**
+ * Follows docs/operate/production.md in a shell, changing only its ports.
+ *
+ * @module-tag heavy
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { globSync, readFileSync, writeFileSync } from 'node:fs'

@@ -1,4 +1,8 @@
-/** Follows the commands of docs/operate/runbook.md on three processes with TLS and authentication. */
+/**
+ * Follows the commands of docs/operate/runbook.md on three processes with TLS and authentication.
+ *
+ * @module-tag heavy
+ */
 import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '@ottla/io-node/test-support'

@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { BalancerMoves } from '@ottla/controller/simulation'
 import { afterEach, expect, it, vi } from 'vitest'
 import { runSeed } from './run-seed.ts'

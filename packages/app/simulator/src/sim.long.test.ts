@@ -1,6 +1,8 @@
 /**
  * Runs a few seeds: the correct node keeps all invariants, the same seed gives the same run, and every planted bug is
  * found.
+ *
+ * @module-tag heavy
  */
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'

@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { SimBucket } from '@ottla/io-sim'
 import { afterEach, expect, it, vi } from 'vitest'
 import { runSeed } from './run-seed.ts'

@@ -1,4 +1,8 @@
-/** Services keep running while a failback truncates their state topics. */
+/**
+ * Services keep running while a failback truncates their state topics.
+ *
+ * @module-tag heavy
+ */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

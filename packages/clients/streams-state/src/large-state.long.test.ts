@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { fork } from 'node:child_process'
 import { on, once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,8 @@
-/** A few kilobytes in Kafka can decompress or decode to gigabytes. These tests measure what the gateway retains. */
+/**
+ * A few kilobytes in Kafka can decompress or decode to gigabytes. These tests measure what the gateway retains.
+ *
+ * @module-tag heavy
+ */
 import { randomBytes } from 'node:crypto'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'

@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { json, Kafka, readRanges, type Serde, string, topic } from '@ottla/client'

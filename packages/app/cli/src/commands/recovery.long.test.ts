@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 // Restores and fails over a cluster with busy SQL queries. The input that each cluster ends up with is the judge:
 // a query either equals it, or is stopped and names the rebuild after which it does.
 import { randomBytes } from 'node:crypto'

@@ -1,4 +1,8 @@
-/** `ottla start --brokers N` with real processes. */
+/**
+ * `ottla start --brokers N` with real processes.
+ *
+ * @module-tag heavy
+ */
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

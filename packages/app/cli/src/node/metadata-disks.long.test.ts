@@ -1,4 +1,8 @@
-/** Recovers clusters whose newest metadata or records survive only outside the remaining controller. */
+/**
+ * Recovers clusters whose newest metadata or records survive only outside the remaining controller.
+ *
+ * @module-tag heavy
+ */
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '@ottla/io-node/test-support'

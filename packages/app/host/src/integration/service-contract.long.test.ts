@@ -1,5 +1,7 @@
 /**
  * The behaviour that all HTTP services share. Each runs as its own process, in front of a cluster with SASL and ACLs.
+ *
+ * @module-tag heavy
  */
 import { once } from 'node:events'
 import { type ClientRequest, type IncomingMessage, request } from 'node:http'

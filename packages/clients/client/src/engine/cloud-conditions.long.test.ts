@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { lookup as realLookup } from 'node:dns'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'

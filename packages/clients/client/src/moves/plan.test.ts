@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { SimRandom } from '@ottla/io-sim'
 import { describe, expect, it } from 'vitest'
 import {

@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { expect, it } from 'vitest'
 import { startScript } from '../script.test-support.ts'
 

@@ -1,4 +1,8 @@
-/** Compares the final results of windows and joins with those of SQLite. */
+/**
+ * Compares the final results of windows and joins with those of SQLite.
+ *
+ * @module-tag heavy
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { it } from 'vitest'
 import { checkEquivalence, scenariosOf } from './equivalence.test-support.ts'
 

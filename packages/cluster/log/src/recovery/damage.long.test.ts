@@ -1,6 +1,8 @@
 /**
  * Damages every bit of the finished segments and the files beside them, and cuts each at every byte. The log must find
  * the damage, or README.md must name it.
+ *
+ * @module-tag heavy
  */
 import { batchSizeInBytes } from '@ottla/protocol'
 import { beforeAll, describe, expect, it } from 'vitest'

@@ -1,4 +1,8 @@
-/** `MIRROR_SEEDS=100..199` runs other seeds. */
+/**
+ * `MIRROR_SEEDS=100..199` runs other seeds.
+ *
+ * @module-tag heavy
+ */
 import { LeaderRole } from '@ottla/broker/simulation'
 import { PartitionLog } from '@ottla/log'
 import { afterEach, expect, it, vi } from 'vitest'

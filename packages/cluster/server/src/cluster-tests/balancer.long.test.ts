@@ -1,3 +1,4 @@
+/** @module-tag heavy */
 import { type Logger } from '@ottla/base'
 import {
   fetchBalancerStatus,

@@ -1,4 +1,8 @@
-/** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
+/**
+ * Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal.
+ *
+ * @module-tag heavy
+ */
 import { type Logger, silentLogger, sleep } from '@ottla/base'
 import { BrokerLifecycle, DirectoryAssignments } from '@ottla/broker'
 import { checkHealth } from '@ottla/platform'

@@ -1,4 +1,8 @@
-/** A few kilobytes in Kafka can decompress to megabytes in each of a user's open requests. */
+/**
+ * A few kilobytes in Kafka can decompress to megabytes in each of a user's open requests.
+ *
+ * @module-tag heavy
+ */
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'

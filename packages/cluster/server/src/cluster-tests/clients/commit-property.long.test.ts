@@ -1,6 +1,8 @@
 /**
  * No consuming interface commits a record that was not processed. The judge sees only what a user would: the records
  * that the application has saved, and the offsets that the broker reports to another client.
+ *
+ * @module-tag heavy
  */
 import { sleep } from '@ottla/base'
 import { Batch, Feed } from '@ottla/client/test-support'

@@ -1,6 +1,8 @@
 /**
  * Every input of an exactly-once consumer ends up once in the output, or once in the dead letter topic, while members
  * come, go, crash and return as zombies, and brokers are killed.
+ *
+ * @module-tag heavy
  */
 import { sleep } from '@ottla/base'
 import { type Kafka, NonRetriableError } from '@ottla/client'
