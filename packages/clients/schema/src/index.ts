@@ -41,6 +41,7 @@ export { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
 export { sampleGenerator } from './sample-data/generator.ts'
 export { AddedDefaults } from './serde/added-defaults.ts'
 export {
+  canonicalProtobuf,
   decodeValue,
   type FramedValue,
   findMismatch,

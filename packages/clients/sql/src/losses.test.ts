@@ -212,6 +212,48 @@ it.each([
   expect((await run('select * from $')).rows).toBe('[{"amount":5},{"amount":5}]')
 })
 
+it.each([
+  ['AVRO', [avroOf({ name: 'amt' }), avroOf({ name: 'amount', aliases: ['amt'] })], []],
+  ['PROTOBUF', [protobufOf('amt'), protobufOf('amount')], [0, 8]],
+])('keeps the rows of a table whose %s key has a renamed field', async (format, schemas, prefix) => {
+  const { name, run } = await topicOf([])
+  for (const [version, schema] of schemas.entries()) {
+    const { id } = await registry.register(`${name}-key`, format, schema, true)
+    const records = [2, 4].map((key) => ({ key: Buffer.of(0, 0, 0, 0, id, ...prefix, key), value: `{"v":${version}}` }))
+    await kafka.producer().sendBatch(name, records)
+  }
+  expect((await run('select count(*) as n, sum(v) as v from table $')).rows).toBe('[{"n":2,"v":2}]')
+
+  // The state of an earlier release identifies its rows by name, so its queries must go on doing that.
+  const { catalog } = await run('create table $o as select v, count(*) as n from table $ group by v')
+  const [current] = [...catalog.queries.values()] as [PersistentQuery]
+  const sink = { ...current.sink, topic: `${name}old` }
+  await kafka.admin().topics.create({ name: sink.topic, partitions: 1 })
+  const query = { ...current, dialect: 10, applicationId: sink.topic, sink }
+  const running = await RunningQuery.open(query, { kafka, registry, onProblem: () => {} })
+  await Promise.all([running.run(), running.caughtUp().then(() => running.close())])
+  expect((await run('select sum(n) as n from table $o')).rows).toBe('[{"n":2}]')
+  expect((await run('select sum(n) as n from table $old')).rows).toBe('[{"n":4}]')
+})
+
+it('keeps long keys apart that begin like the id of a Protobuf schema', async () => {
+  const { name, run } = await topicOf([])
+  const { id } = await registry.register(`${name}-other`, 'PROTOBUF', protobufOf('other'), true)
+  // The field 0, which is invalid, a field that the schema lacks, and the field that it has.
+  const keys = [
+    [0, 1],
+    [0, 2],
+    [16, 1],
+    [16, 2],
+    [8, 0],
+  ].map((tail) => Buffer.of(0, 0, 0, 0, id, 0, ...tail))
+  await kafka.producer().sendBatch(
+    name,
+    keys.map((key) => ({ key, value: '{"v":1}' })),
+  )
+  expect((await run('select count(*) as n from table $')).rows).toBe('[{"n":5}]')
+})
+
 it('renames a nested Protobuf field only in its own message', async () => {
   const { name, run } = await topicOf([])
   for (const field of ['amt', 'amount']) {

@@ -268,6 +268,7 @@ function readField(context: DecodeContext, message: ProtoMessage, values: Map<st
   const tag = reader.uint32()
   const field = meteredFind(message.field, ({ number }) => number === tag >>> 3)
   if (field === undefined) {
+    if (tag >>> 3 === 0) throw new RangeError('the data contains the invalid Protobuf field number 0')
     context.onUnknown?.(message, tag >>> 3)
     reader.skipType(tag & 7)
     return

@@ -2,7 +2,7 @@ import { countJsonValues, Decimal, jsonNumber, mayLoseDigits, parseJson, stringi
 import { isAvro } from '../avro/avro.ts'
 import { avroValidationError, decodeAvroRecord } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
-import { decodeProto } from '../protobuf/codec.ts'
+import { decodeProto, encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
 import type { MakeTime } from '../times.ts'
@@ -37,6 +37,11 @@ export function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readon
   for (const index of others) found = found?.nestedType[index]
   if (found === undefined) throw new RangeError("the record's message index does not exist in its schema")
   return found
+}
+
+/** Protobuf data without unknown fields, defaults and the order of its writer. Throws like `decodeValue`. */
+export function canonicalProtobuf(value: FramedValue): Buffer {
+  return encodeProto((value.known.schema as ProtobufSchema).parsed, value.message!, decodeValue(value))
 }
 
 const EXACT_NUMBER_WORK = 8 * STEP_WORK

@@ -148,9 +148,8 @@ export class RecordDecoder {
     const failed = (error: unknown): DecodeResult<T> => classify(error as Error, isAmbiguous)
     try {
       const stored = toFramedValue(payload, known)
-      // Avro's decoder ignores trailing bytes, so it would accept most binary data.
-      const isPlainAvro = known.schemaType === 'AVRO' && (known.ruleSet?.encodingRules?.length ?? 0) === 0
-      if (isAmbiguous && isPlainAvro && findMismatch(stored) !== null) return { kind: 'plain', schemaExists: true }
+      const isEncrypted = (known.ruleSet?.encodingRules?.length ?? 0) > 0
+      if (isAmbiguous && !isEncrypted && hasIgnoredBytes(stored, payload)) return { kind: 'plain', schemaExists: true }
       const writer = this.#registry.contracts.read(stored, options)
       return writer instanceof Promise ? writer.then(succeeded).catch(failed) : succeeded(writer)
     } catch (error) {
@@ -200,6 +199,19 @@ export class RecordDecoder {
     const isRegistryAbsent = status === 403 || (status === null && !this.#hasLoadedSchema)
     return status === 404 || (this.#isRegistryOptional && isRegistryAbsent && mayBeLong(payload))
   }
+}
+
+/** Avro's decoder ignores trailing bytes, and Protobuf's unknown fields, so they would accept most binary data. */
+function hasIgnoredBytes(stored: FramedValue, payload: SchemaPayload): boolean {
+  const { known, data, message } = stored
+  if (known.schemaType === 'AVRO') return findMismatch(stored) !== null
+  // Of a long, at most two bytes are left, which is room for one field.
+  return (
+    message !== null &&
+    mayBeLong(payload) &&
+    message.field.every(({ number }) => number !== data[0]! >>> 3) &&
+    data.length > 0
+  )
 }
 
 /** Longs probe ids that do not exist yet. Their misses must not hide a schema that is registered a moment later. */

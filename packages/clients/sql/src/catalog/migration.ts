@@ -113,6 +113,8 @@ export function identifyingTexts(
 export interface StoredPlan extends Pick<PlanOptions, 'sources' | 'disabledRules' | 'hasSinglePartition'> {
   readonly select: Select
   readonly layout: StateLayout
+  /** See `ReaderOptions`. */
+  readonly identifiesKeysByName?: true
 }
 
 /** What the planner needs to arrive at the topology that wrote a query's state. Throws SqlError. */
@@ -125,7 +127,7 @@ export function storedPlanOf(query: PersistentQuery): StoredPlan {
   const { select } = parse(statement) as InsertSelect
   const current = { select, sources, disabledRules, hasSinglePartition, layout: CURRENT_LAYOUT }
   if (dialect === DIALECT_VERSION) return current
-  const closing = { ...current, select: withClosingWindow(select, sources[0]!) }
+  const closing = { ...current, select: withClosingWindow(select, sources[0]!), identifiesKeysByName: true as const }
   if (dialect === 10) return closing
   const repartitions: RuleName[] = dialect === 1 || sources.length > 1 ? ['skip-repartitions'] : []
   return {

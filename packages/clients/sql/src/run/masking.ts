@@ -58,6 +58,7 @@ export async function copyReader(
   topics: readonly string[],
   environment: Environment,
   checksPermission: boolean,
+  identifiesKeysByName = false,
 ): Promise<RecordReader> {
   const { unmask } = environment
   if (unmask === true && checksPermission) await checkUnmask(topics, environment)
@@ -66,6 +67,7 @@ export async function copyReader(
     keepsCiphertext: true,
     masks,
     refusesMasks: true,
+    identifiesKeysByName,
     checkSchema: select === null ? undefined : createCiphertextCheck(select, environment),
     ...lookupsFor(environment),
   })

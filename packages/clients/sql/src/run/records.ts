@@ -54,6 +54,8 @@ export interface ReaderOptions {
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
+  /** For state that identifies the rows of an undeclared table by the field names that their keys were written with. */
+  readonly identifiesKeysByName?: boolean
   /** Receives the schema of each decoded key or value, and may throw. */
   readonly checkSchema?: ((known: KnownSchema) => void) | undefined
   /** Called before each key or value is decoded. Rejects once the user may no longer unmask. */
@@ -216,7 +218,10 @@ export class RecordReader {
     const options = { topic, part: 'key', keepsCiphertext: true, mayBeBinary: true, sampleTopic, read } as const
     return after(this.#decoder.decode(payload, options), (result) => {
       if (result.kind === 'lookup-failed') throw this.#lookupFailure(result.error)
-      return result.kind === 'decoded' ? digestOf(equalityKey(result.value as Value)) : null
+      if (result.kind !== 'decoded') return null
+      const evolution = this.#options.identifiesKeysByName === true ? undefined : this.#evolution
+      const identity = evolution?.identityOf(result.value as Value, `${topic}-key`, result.writer)
+      return after(identity ?? (result.value as Value), (value) => digestOf(equalityKey(value)))
     })
   }
 

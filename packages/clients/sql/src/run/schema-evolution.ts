@@ -2,6 +2,7 @@
 import { type Awaitable, after, readFailureCause } from '@ottla/base'
 import {
   AddedDefaults,
+  canonicalProtobuf,
   FieldRenamer,
   type FramedValue,
   type KnownSchema,
@@ -20,6 +21,7 @@ interface Changes {
   readonly latest: KnownSchema
   /** By the full name of a field that `latest` has renamed. */
   readonly latestNames: ReadonlyMap<string, ReadonlySet<string>>
+  readonly firstNames: ReadonlyMap<string, ReadonlySet<string>>
 }
 
 export class SchemaEvolution {
@@ -52,14 +54,27 @@ export class SchemaEvolution {
     const { known } = writer
     const isUsed = (name: string): boolean => isDeclared || this.#mentioned.has(name.toUpperCase())
     const isWanted = (name: string): boolean => isUsed(name) || this.#columnNames.get(subject)?.has(name) !== false
-    return after(this.#changesBySubject.get(subject)?.get(known) ?? this.#load(subject, known), (changes) => {
-      const { renamer, latest, latestNames } = changes
+    return after(this.#changesOf(subject, known), ({ renamer, latest, latestNames }) => {
       const filled = this.#defaults.apply(value, known, latest, { isWanted, renames: !isDeclared })
       return renamer.apply(writer, filled, (present, all, fullName) => {
         const [latestName = present] = isDeclared ? [] : (latestNames.get(fullName) ?? [])
         return [isWanted(latestName) ? latestName : present, ...all.filter(isUsed)]
       }) as Value
     })
+  }
+
+  /** A form of a key that no rename changes: Protobuf's bytes, or an Avro value with the names of the first version. */
+  identityOf(key: Value, subject: string, writer: FramedValue): Awaitable<Value> {
+    if (writer.message !== null) return [writer.message.name, canonicalProtobuf(writer)]
+    return after(
+      this.#changesOf(subject, writer.known),
+      ({ renamer, firstNames }) =>
+        renamer.apply(writer, key, (present, _, fullName) => [...(firstNames.get(fullName) ?? [present])]) as Value,
+    )
+  }
+
+  #changesOf(subject: string, known: KnownSchema): Awaitable<Changes> {
+    return this.#changesBySubject.get(subject)?.get(known) ?? this.#load(subject, known)
   }
 
   async #load(subject: string, known: KnownSchema): Promise<Changes> {
@@ -78,6 +93,7 @@ export class SchemaEvolution {
       renamer: new FieldRenamer(otherFieldNames(known, versions)),
       latest,
       latestNames: otherFieldNames(known, versions.slice(-1)),
+      firstNames: otherFieldNames(known, versions.slice(0, 1)),
     }
     this.#changesBySubject.set(subject, (this.#changesBySubject.get(subject) ?? new WeakMap()).set(known, changes))
     return changes

@@ -55,8 +55,8 @@ const borrowedBytes: Serde<Buffer> = { ...bytes(), deserialize: (value) => value
 export async function buildTopology(query: PersistentQuery, environment: Environment): Promise<QueryTopology> {
   const { statement, sources, sink, unmask, usesCiphertext } = query
   await refuseControlTopic(sink.topic, environment)
-  const { select, ...options } = await withQuota(environment.cpu, () => storedPlanOf(query))
-  const reader = await copyReader(select, [], { ...environment, unmask, usesCiphertext }, false)
+  const { select, identifiesKeysByName, ...options } = await withQuota(environment.cpu, () => storedPlanOf(query))
+  const reader = await copyReader(select, [], { ...environment, unmask, usesCiphertext }, false, identifiesKeysByName)
   const { onProblem, cpu } = environment
   const onLoss = lossHandler(query, onProblem)
   const readContexts = await withQuota(cpu, () => copyContextsOf(select, sources, reader, onLoss))
