@@ -266,8 +266,7 @@ export class Connectors {
   }
 
   #state(name: string, task: TaskNumber): { state: RunState; worker_id: string; version?: string; trace?: string } {
-    const { address, host } = this.#worker
-    const { worker, ...status } = host.statuses.get(name, task) ?? { state: 'UNASSIGNED', worker: address }
+    const { worker, ...status } = this.#worker.statusOf(name, task)
     return { ...status, worker_id: worker }
   }
 

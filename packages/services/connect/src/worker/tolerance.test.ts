@@ -1,5 +1,5 @@
 import { SimClock } from '@ottla/io-sim'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { ConfigError, DataError, RetriableError, RuleFailedError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import type { TaskHost } from './task.ts'
@@ -14,6 +14,16 @@ it('redacts an error that only reads like a rule failure', () => {
 it('shows a rule failure whatever its wording, also from another bundle', () => {
   expect(shown(new RuleFailedError('reworded'))).toBe('reworded')
   expect(shown(Object.assign(new Error('copied'), { name: 'DataError', code: 'RULE_FAILED' }))).toBe('copied')
+})
+
+it('logs how many records it has skipped, even without errors.log.enable', () => {
+  const log = vi.fn()
+  const config = { name: 'c', 'errors.tolerance': 'all' } as CommonConfig
+  const tolerance = new ErrorTolerance({ logger: { log } } as unknown as TaskHost, config, () => {})
+  for (let count = 0; count < 150; count++) tolerance.drop(new StageError('TASK_PUT', new Error('secret')), {})
+  expect(log.mock.calls.map(([, , fields]) => fields as object)).toEqual(
+    [1, 10, 100].map((skipped) => ({ connector: 'c', stage: 'TASK_PUT', skipped })),
+  )
 })
 
 it('redacts a retriable error that does not come from a converter', () => {

@@ -89,6 +89,7 @@ export class ErrorTolerance {
   readonly #connector: string
   readonly #config: CommonConfig
   readonly #reportRetry: Task['reportRetry']
+  #skipped = 0
 
   constructor(host: TaskHost, config: CommonConfig, reportRetry: Task['reportRetry']) {
     this.#reportRetry = reportRetry
@@ -155,6 +156,11 @@ export class ErrorTolerance {
       })
     }
     if (this.#config['errors.tolerance'] === 'none') throw error
+    // The reason may quote the record, so it needs `errors.log.enable`.
+    if (!this.#config['errors.log.enable'] && Number.isInteger(Math.log10(++this.#skipped))) {
+      const fields = { connector: this.#connector, stage: error.stage, skipped: this.#skipped }
+      this.#host.logger.log('warn', 'a task has skipped records. Set errors.log.enable=true for the reasons', fields)
+    }
   }
 }
 

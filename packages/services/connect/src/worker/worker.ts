@@ -19,7 +19,7 @@ import { type PlanJob, runPlan } from './run-plan.ts'
 import { workerConfig } from './settings.ts'
 import { runSink } from './sink-task.ts'
 import { runSource } from './source-task.ts'
-import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
+import { type RunState, type Status, StatusStore, type TaskNumber } from './status-store.ts'
 import { storeTasks } from './store-tasks.ts'
 import { TableDescriptors } from './table-descriptors.ts'
 import type { Task, TaskHost } from './task.ts'
@@ -84,7 +84,9 @@ export class Worker {
   #ownedUnits: ReadonlySet<string> = new Set()
   /** All connectors and tasks as of the last rebalance. */
   #lastUnits = ''
-  #closed = false
+  /** The statuses of this worker's connectors and tasks that it has yet to store. */
+  readonly #unstored = new Map<string, Status>()
+  readonly #closing = new AbortController()
 
   private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, allowlist: Allowlist) {
     this.allowlist = allowlist
@@ -183,10 +185,18 @@ export class Worker {
     return this.#ownedUnits.has(unitName(connector, task))
   }
 
+  /** The stored status, unless this worker knows better about its own connector or task. */
+  statusOf(connector: string, task: TaskNumber): Status {
+    const unstored = this.owns(connector, task) ? this.#unstored.get(unitName(connector, task)) : undefined
+    const status = unstored ?? this.host.statuses.get(connector, task) ?? { state: 'UNASSIGNED', worker: this.address }
+    const trace = status.state === 'RUNNING' && status.worker === this.address ? this.notReady() : null
+    return trace === null || this.owns(connector, task) ? status : { ...status, state: 'UNASSIGNED', trace }
+  }
+
   /** Restarts the connector (null), one task, or `all`, if they run on this worker. */
   async restart(connector: string, part: TaskNumber | 'all', onlyFailed: boolean = false): Promise<void> {
     const shouldRestart = (task: TaskNumber): boolean =>
-      !onlyFailed || this.host.statuses.get(connector, task)?.state === 'FAILED'
+      !onlyFailed || this.statusOf(connector, task).state === 'FAILED'
     if ((part === null || part === 'all') && shouldRestart(null)) this.#configuredVersions.delete(connector)
     const tasks = this.configs.get(connector)?.tasks ?? []
     const chosen = [...tasks.keys()].filter((task) => (part === 'all' || part === task) && shouldRestart(task))
@@ -206,7 +216,7 @@ export class Worker {
 
   async close(): Promise<void> {
     await this.#group.leave()
-    this.#closed = true
+    this.#closing.abort()
     await this.#pump.whenIdle()
     await this.#plans.stop(this.#plans.names)
     await Promise.all([this.configs.close(), this.host.offsets.close(), this.host.statuses.close()])
@@ -214,7 +224,7 @@ export class Worker {
 
   /** Reconciles the running connectors and tasks with the configs. */
   async #reconcile(): Promise<boolean> {
-    if (this.#closed) return false
+    if (this.#closing.signal.aborted) return false
     try {
       for (const connector of this.configs.connectors) {
         if (this.owns(connector.name, null)) await this.#configureTasks(connector)
@@ -394,14 +404,28 @@ export class Worker {
   }
 
   async #reportStatus(connector: string, task: TaskNumber, state: RunState, why: string | null = null): Promise<void> {
-    const { logger, statuses } = this.host
     const trace = why === null ? {} : { trace: hidePasswords(why) }
-    const version = this.#versionOf(connector)
-    await statuses
-      .set(connector, task, { state, worker: this.address, ...version, ...trace })
-      .catch((problem: unknown) => {
-        logger.log('warn', 'failed to store a connector status', { connector, error: String(problem) })
+    const status = { state, worker: this.address, ...this.#versionOf(connector), ...trace }
+    this.#unstored.set(unitName(connector, task), status)
+    await this.#storeStatus(connector, task, status, 0)
+  }
+
+  /** Resolves after one attempt, and retries in the background until the status is stored or outdated. */
+  async #storeStatus(connector: string, task: TaskNumber, status: Status, retries: number): Promise<void> {
+    const { clock, logger, statuses } = this.host
+    const { signal } = this.#closing
+    const name = unitName(connector, task)
+    const isLatest = (): boolean => this.#unstored.get(name) === status
+    try {
+      const isOutdated = signal.aborted || !this.owns(connector, task) || this.configs.get(connector) === undefined
+      if (retries === 0 || !isOutdated) await statuses.set(connector, task, status)
+      if (isLatest()) this.#unstored.delete(name)
+    } catch (error) {
+      logger.log('warn', 'failed to store a connector status', { connector, error: String(error) })
+      void sleep(clock, backoffMs(retries, ...RESTART_BACKOFF_RANGE_MS), signal).then(async () => {
+        if (isLatest()) await this.#storeStatus(connector, task, status, retries + 1)
       })
+    }
   }
 
   #versionOf(connector: string): { version?: string } {

@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest'
+import { startConnect } from '../connect.test-support.ts'
+import { sinkConnector } from '../connector.ts'
+
+const sink = sinkConnector({
+  class: 'Broken',
+  version: '1',
+  config: {},
+  open: () => ({ write: () => Promise.reject(new Error('the disk is full')) }),
+})
+
+async function setUp() {
+  const connect = await startConnect({ 'heartbeat.interval.ms': '100' }, [sink])
+  await connect.kafka.admin().topics.create({ name: 'in' })
+  await connect.ask('PUT', '/connectors/c/config', { 'connector.class': 'Broken', topics: 'in' })
+  const task = async (): Promise<unknown> => (await connect.ask('GET', '/connectors/c/tasks/0/status'))[1]
+  await expect.poll(task).toMatchObject({ state: 'RUNNING' })
+  return { ...connect, task }
+}
+
+it('reports a failure that it cannot store, and stores it later', async () => {
+  const { kafka, faults, worker, task } = await setUp()
+  const fault = faults.fail('Produce', 'TOPIC_AUTHORIZATION_FAILED', { topic: 'connect-status', times: 1000 })
+  await kafka.producer().send('in', { value: 'not JSON' })
+  await expect.poll(task).toMatchObject({ state: 'FAILED' })
+  fault.cancel()
+  await expect.poll(() => worker().host.statuses.get('c', 0)?.state).toBe('FAILED')
+})
+
+it('does not report a task as running while its worker cannot join the group', async () => {
+  const { faults, task } = await setUp()
+  const denials = (['Heartbeat', 'JoinGroup'] as const).map((api) =>
+    faults.fail(api, 'GROUP_AUTHORIZATION_FAILED', { times: 1000 }),
+  )
+  const trace: unknown = expect.stringContaining('cannot join group')
+  await expect.poll(task).toMatchObject({ state: 'UNASSIGNED', trace })
+  for (const denial of denials) denial.cancel()
+  await expect.poll(task).toMatchObject({ state: 'RUNNING' })
+})
