@@ -2,6 +2,7 @@
  * Commands that are defined in their own files, which are loaded only when the command runs. Most of them talk to a
  * cluster.
  */
+import { CliError } from '@ottla/host/process'
 import { Command } from 'commander'
 import { addScriptHints } from './script-hints.ts'
 
@@ -222,7 +223,25 @@ export async function loadCommand({ name, define }: LazyCommand, parent: Command
   command.parent = parent
   ;(await define())(command)
   addScriptHints(command)
+  refuseRepeatedSelectors(command)
   return command
+}
+
+/** The options that choose what a command acts on. */
+const SELECTORS = /^(?:user|topic|group|transactional-id|client-id|ip|host|subject|partition|broker)$/
+
+/** Commander keeps the last value, so `--topic a --topic b` would succeed, and leave `a` as it is. */
+function refuseRepeatedSelectors(command: Command): void {
+  for (const option of command.options.filter((each) => each.required && SELECTORS.test(each.name()))) {
+    let first: string | undefined
+    command.on(`option:${option.name()}`, (value: string) => {
+      first ??= value
+      if (value === first || Array.isArray(command.getOptionValue(option.attributeName()))) return
+      const message = `--${option.name()} takes one value, but got "${first}" and "${value}". Run the command for each`
+      throw new CliError(message, { exitCode: 2 })
+    })
+  }
+  for (const subcommand of command.commands) refuseRepeatedSelectors(subcommand)
 }
 
 /** Adds a section of the help: first the commands that `leading` define, then the lazy ones. */

@@ -36,6 +36,10 @@ it('adds, shows and deletes ACLs', async () => {
     code: 3,
     err: 'ottla: ACL "allow carol read topic orders" does not exist.\n',
   })
+  expect(await run('acl', 'delete', ...carol, '--topic', 'payments')).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('--topic takes one value, but got "orders" and "payments"') as string,
+  })
   // A missing ACL must not leave the later ones in force.
   expect(await run('acl', 'delete', ...carol, '--group', 'billing')).toMatchObject({
     code: 3,
@@ -51,7 +55,7 @@ it.each([
   [['read', '--group', '*', '--prefix', '--deny'], 'the prefix "*"'],
   [['read', '--topic', 'a', '--user', 'User:bob'], 'Did you mean "bob"?'],
 ])('rejects %j', async (args, text) => {
-  const { code, err } = await run('acl', 'add', '--user', 'carol', ...args)
+  const { code, err } = await run('acl', 'add', ...(args.includes('--user') ? [] : ['--user', 'carol']), ...args)
   expect(code).toBe(2)
   expect(err).toContain(text)
 })
