@@ -29,7 +29,8 @@ export async function readAlerts(page: Page): Promise<void> {
 export async function readAudit(page: Page): Promise<void> {
   await page.goto('/audit')
   await page.getByRole('searchbox').fill('returns')
-  await page.getByRole('link', { name: 'Change settings' }).click()
+  // The older entry is the dry run of the preview.
+  await page.getByRole('link', { name: 'Change settings' }).first().click()
   await page.getByRole('complementary', { name: 'Selected entry' }).getByText('IncrementalAlterConfigs').waitFor()
   const problems = await accessProblems(page, 'an entry of the audit log')
   if (problems.length > 0) throw new Error(problems.join('; '))

@@ -85,6 +85,7 @@ export type ProblemKind =
   | 'mirror-lag'
   | 'mirror-contact'
   | 'connector'
+  | 'worker'
 
 export interface Problem {
   readonly kind: ProblemKind

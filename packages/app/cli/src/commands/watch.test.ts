@@ -44,20 +44,28 @@ it('ottla watch reports a broker failure and recovery, and retries the webhook',
   chat.close()
 })
 
-it('reports a failed connector, and a worker that it cannot check', async () => {
+it('reports a failed connector, and a worker that is unhealthy or down', async () => {
   await using server = await startKafka()
   const connector = { state: 'FAILED', worker_id: 'here:8083', trace: 'Error: no such table' }
   const statuses = { shop: { status: { name: 'shop', connector, tasks: [], type: 'sink' } } }
-  const worker = createServer((_, response) => response.end(JSON.stringify(statuses))).listen(0, '127.0.0.1')
+  const worker = createServer(({ url }, response) => {
+    response.statusCode = url === '/health' ? 503 : 200
+    response.end(JSON.stringify(url === '/health' ? { message: 'it cannot join its group' } : statuses))
+  }).listen(0, '127.0.0.1')
   await once(worker, 'listening')
   const url = `http://127.0.0.1:${(worker.address() as AddressInfo).port}`
   const args = ['-b', server.bootstrapServers, '--connect', url, '--after', '0s', '--every', '100ms']
   const watching = new Ottla(['watch', ...args])
   await watching.says('Problem: Connector shop has failed: no such table')
+  await watching.says('Problem: Kafka Connect is unhealthy: it cannot join its group')
   worker.close()
   await expect.poll(() => watching.err).toContain('not checked: the connectors (no Kafka Connect worker')
   watching.child.kill('SIGINT')
   expect((await watching.ended).out).not.toContain('Resolved')
+  const later = new Ottla(['watch', ...args])
+  await later.says(`Problem: Kafka Connect is down: no Kafka Connect worker is responding at ${url}`)
+  later.child.kill('SIGINT')
+  await later.ended
 })
 
 // On Windows, `kill` terminates a process instead of delivering SIGINT.

@@ -25,7 +25,7 @@ export function watch(command: Command): void {
       '--webhook <url>',
       'also post each alert to this URL as JSON with a "text" field (Slack, Mattermost, Google Chat)',
     )
-    .option('--connect <url>', 'also report the failed connectors of this Kafka Connect REST URL')
+    .option('--connect <url>', 'also watch the Kafka Connect worker at this REST URL, and its connectors')
     .option('--after <duration>', 'report only problems that persist this long', '30s')
     .option('--every <duration>', 'interval between checks', '10s')
     .addHelpText(

@@ -22,7 +22,7 @@ const ALERT_DELAYS = [
 
 /** Problems that block clients are errors. The others are warnings. */
 function severityClass(kind: AlertKind): string {
-  return kind === 'outage' || kind === 'offline' || kind === 'broker' || kind === 'mirror-failed' ? 'bad' : 'warn'
+  return ['outage', 'offline', 'broker', 'mirror-failed', 'worker'].includes(kind) ? 'bad' : 'warn'
 }
 
 function formatTime(time: number, now: number): string {

@@ -28,6 +28,7 @@ export const PROBLEM_KINDS: Readonly<
   'mirror-lag': ['Mirror lag', 'Open mirror', '/mirrors#'],
   'mirror-contact': ['Mirror lost contact', 'Open mirror', '/mirrors#'],
   connector: ['Connector failed', 'Open connector', '/connectors/'],
+  worker: ['Worker failed', 'Connectors', '/connectors#'],
 }
 
 /** The page that shows the details of a problem. */

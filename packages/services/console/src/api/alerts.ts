@@ -1,6 +1,7 @@
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { AlertKind, AlertList } from '../operation-types.ts'
 import { ALERT_DELAYS_MS } from '../watch/alert-log.ts'
+import { CONNECT_KINDS } from '../watch/connector-watch.ts'
 
 export const alertRoutes: readonly Route[] = [
   {
@@ -29,5 +30,5 @@ export async function prepareChecks(call: Call): Promise<(kind: AlertKind) => bo
   const { hasConnect } = await watcher.latest()
   // In `ottla dev`, a request would start the worker, so query it only if the cluster uses Connect.
   if (isAdministrator && hasConnect && watcher.connectors.start(connectClusters)) await watcher.refresh()
-  return (kind) => kind !== 'connector' || (isAdministrator && watcher.connectors.isStarted)
+  return (kind) => !CONNECT_KINDS.includes(kind) || (isAdministrator && watcher.connectors.isStarted)
 }

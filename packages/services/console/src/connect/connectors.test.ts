@@ -43,6 +43,8 @@ it('shows failed connectors, and no passwords', async () => {
   let requests = 0
   const worker = createServer((request, response) => {
     requests++
+    // Workers before Kafka 3.9 have no /health.
+    if (request.url === '/health') response.statusCode = 404
     response.end(JSON.stringify(responses[request.url!.split('?')[0]!]))
   })
   await new Promise<void>((resolve) => worker.listen(0, '127.0.0.1', resolve))
@@ -107,7 +109,12 @@ it('shows failed connectors, and no passwords', async () => {
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).unchecked, { timeout: 30_000 })
     .toContainEqual(expect.stringMatching(/^the connectors \(no Kafka Connect worker/))
-  expect(await get('/api/alerts')).toMatchObject({ alerts: [{ kind: 'connector', until: null, isUnknown: true }] })
+  expect(await get('/api/alerts')).toMatchObject({
+    alerts: [
+      { kind: 'worker', until: null, isUnknown: false },
+      { kind: 'connector', until: null, isUnknown: true },
+    ],
+  })
   const none = await serveConsole(broker.bootstrapServers)
   expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }

@@ -51,6 +51,18 @@ export class ConnectWorker {
   ): Promise<ConnectResponses[Kind]> {
     return await this.request(expected, path, { method: 'GET', signal })
   }
+
+  /** Resolves to the reason why the worker says that it is unhealthy, or to null. Kafka's can say so since 3.9. */
+  async problem(signal: AbortSignal): Promise<string | null> {
+    const { url, authorization } = await resolveAddress(this.#address)
+    const request = { expected: 'message', authorization, method: 'GET', path: '/health', signal } as const
+    let problem: string | null = null
+    await connectRequest(url, { ...request, timeoutMs: TIMEOUT_MS }, (failure) => {
+      if (failure.status >= 500 || failure.code === 'UNREACHABLE') problem = failure.reason
+      return apiErrorOf(failure)
+    }).catch(() => {})
+    return problem
+  }
 }
 
 function apiErrorOf({ code, reason, url, status }: ConnectFailure): ApiError {

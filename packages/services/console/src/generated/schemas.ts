@@ -294,6 +294,9 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "connector"
+      },
+      {
+        "const": "worker"
       }
     ]
   },

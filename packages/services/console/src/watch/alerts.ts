@@ -47,6 +47,7 @@ const SUBJECT_PREFIXES: Readonly<Record<AlertKind, string>> = {
   'mirror-lag': 'Mirror ',
   'mirror-contact': 'Mirror ',
   connector: 'Connector ',
+  worker: '',
   disk: '',
   controller: '',
   directory: '',
@@ -60,7 +61,7 @@ export class Alerts {
   /** An alert fires after a problem has lasted `settleMs`, and resolves after it has been absent as long. */
   constructor(kafka: Kafka, clock: Clock, settleMs: number, connectUrl: string | null = null) {
     this.#watcher = new Watcher(kafka, clock)
-    this.#watcher.connectors.start(new ConnectClusters(connectUrl))
+    this.#watcher.connectors.start(new ConnectClusters(connectUrl), true)
     this.#clock = clock
     this.#changes = new AlertDebouncer(settleMs)
   }
@@ -89,7 +90,8 @@ export function describeUnchecked(unchecked: readonly CheckUnknown[]): string[] 
 /** The problems that are active after the latest poll. */
 export function findingsOf({ problems }: Watcher): Finding[] {
   return problems.map(({ kind, subject, since, text, state }) => {
-    return { kind, subject, since, state, text: `${SUBJECT_PREFIXES[kind]}${subject} ${text}`.trim() }
+    const sentence = `${SUBJECT_PREFIXES[kind]}${subject} ${text}`.trim()
+    return { kind, subject, since, state, text: sentence.replace(/^./, (first) => first.toUpperCase()) }
   })
 }
 

@@ -61,6 +61,7 @@ export const PROBLEM_CONDITIONS: Readonly<Record<AlertKind, string>> = {
   'mirror-lag': `Mirror lag has reached ${MAX_MIRROR_LAG_MS / 1000} s`,
   'mirror-contact': `The source of a mirror has not responded for ${MIRROR_CONTACT_TIMEOUT_MS / 1000} s`,
   connector: 'A connector or one of its tasks has failed, or keeps retrying',
+  worker: 'A Kafka Connect worker has stopped responding, or reports that it is unhealthy',
 }
 
 export function runChecks(snapshot: ClusterSnapshot | null, watcher: Watcher): CheckResult[] {
