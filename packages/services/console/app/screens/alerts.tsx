@@ -135,14 +135,15 @@ export function Alerts(): VNode {
           <Table label="Rules" kind="alerts" columns={ruleColumns} rows={data.rules} keyOf={({ kind }) => kind} />
         </section>
       )}
-      {(data !== null || error !== null) && <WebhookHelp after={wait.id || '0s'} />}
+      {(data !== null || error !== null) && <WebhookHelp after={wait.id || '0s'} rules={data?.rules ?? []} />}
     </>
   )
 }
 
-function WebhookHelp({ after }: { readonly after: string }): VNode {
+function WebhookHelp({ after, rules }: { readonly after: string; readonly rules: readonly AlertRule[] }): VNode {
   const { command = 'ottla', bootstrap = '', user = null } = overview.value.data ?? {}
   const login = user === null ? '' : ' --config client.properties'
+  const connect = rules.some(({ kind }) => kind === 'connector') ? ' --connect WORKER_URL' : ''
   return (
     <section aria-labelledby="chat">
       <h2 id="chat">Send notifications</h2>
@@ -150,7 +151,7 @@ function WebhookHelp({ after }: { readonly after: string }): VNode {
         This page does not send notifications. Run this command as a separate service, so that it can alert you even
         when all brokers are down. It supports Slack, Mattermost and Google Chat.
       </p>
-      <CopyableCommand text={`${command} watch -b ${bootstrap}${login} --after ${after} --webhook URL`} />
+      <CopyableCommand text={`${command} watch -b ${bootstrap}${login}${connect} --after ${after} --webhook URL`} />
     </section>
   )
 }

@@ -18,8 +18,7 @@ export function connectorRow(
   const { tasks, type } = status
   const groupId = sinkGroup(status.name, config)
   const group = type === 'sink' ? snapshot.groups.get(groupId) : undefined
-  // A sink's lag is unknown before its first commit.
-  const unread = group === undefined || group.lag?.length === 0 ? null : totalLag(group)
+  const unread = group === undefined ? null : totalLag(group)
   const speeds =
     type === 'sink'
       ? [history.speed(`read ${groupId}`, snapshot.time)]

@@ -1,8 +1,12 @@
 import { expect, it } from 'vitest'
-import { type GroupActivity, statusOf } from './group-status.ts'
+import { type GroupActivity, statusOf, totalLag } from './group-status.ts'
 import type { GroupState } from './snapshot.ts'
 
 const EMPTY = { state: 'Empty', members: [] }
+
+it('does not know the lag of a group that has neither offsets nor an assignment', () => {
+  expect(totalLag({ ...EMPTY, lag: [] } as unknown as GroupState)).toBe(null)
+})
 
 it.each<[object, number | null, Partial<GroupActivity>, string]>([
   [{}, 20_000, {}, 'behind'],

@@ -15,9 +15,9 @@ export function lagThresholdMs({ groupId, type, assignor }: Pick<GroupState, 'gr
   return groupId.startsWith('connect-') ? MIN_LAG_THRESHOLD_MS + 60_000 : MIN_LAG_THRESHOLD_MS
 }
 
-/** The group's lag, in records. null if unknown. A lower bound if only some partitions are known. */
+/** The group's lag, in records. null if unknown, as without any partition. A lower bound if only some are known. */
 export function totalLag({ lag }: GroupState): number | null {
-  return lag && summarizeLag(lag).lag
+  return lag?.length ? summarizeLag(lag).lag : null
 }
 
 /** The age of the oldest unread record, with the same limits. */
