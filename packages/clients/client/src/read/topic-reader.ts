@@ -62,28 +62,40 @@ export class TopicReader {
 
   /**
    * Applies new records as they arrive, until the caller closes the consumer. The consumer must read the whole topic
-   * from its start with `read_committed`, and forward `onPositionReset`.
+   * from its start with `read_committed`, and forward `onPositionReset`. Resolves to the error that has stopped it. A
+   * later call continues after the applied records.
    */
-  follow(consumer: Consumer): void {
+  async follow(consumer: Consumer): Promise<Error> {
+    const { clock } = this.#engine.world
+    const wasIdle = clock.monotonic() - this.#lastReadMs > MAX_IDLE_MS
     this.#consumer = consumer
-    const budget = LoopBudget.of(this.#engine.world.clock)
+    this.#failure = null
+    const [applied, generation] = [new Map(this.#positions), this.#generation]
+    const budget = LoopBudget.of(clock)
     const applyBatch = async (batch: RecordBatch): Promise<void> => {
       this.checkTopicId()
-      for (let from = 0; from < batch.records.length; from += RECORDS_PER_STEP) {
+      if (generation !== this.#generation) applied.clear()
+      const records = batch.records.filter(({ partition, offset }) => offset >= (applied.get(partition) ?? 0))
+      for (let from = 0; from < records.length; from += RECORDS_PER_STEP) {
         while (budget.isSpent) await budget.refilled()
         if (batch.isStale) return
-        budget.timed(() => this.#apply(batch.records.slice(from, from + RECORDS_PER_STEP)))
+        budget.timed(() => this.#apply(records.slice(from, from + RECORDS_PER_STEP)))
       }
     }
     const eachBatch = (batch: RecordBatch): Promise<void> => {
       this.#activeBatches++
       return applyBatch(batch).finally(() => this.#activeBatches--)
     }
-    const fail = (error: Error): void => {
-      this.#failure = error
-      this.#wake()
+    try {
+      if (wasIdle) this.#reload('OFFSET_OUT_OF_RANGE', 'unreadable for over an hour')
+      await consumer.run({ eachBatch })
+      this.#failure = new Error('the application is shutting down')
+    } catch (error) {
+      this.#failure = error as Error
     }
-    consumer.run({ eachBatch }).then(() => fail(new Error('the application is shutting down')), fail)
+    this.#lastReadMs = clock.monotonic()
+    this.#wake()
+    return this.#failure
   }
 
   /**
@@ -124,9 +136,9 @@ export class TopicReader {
     if (generation !== this.#generation) await this.catchUp({ isolation: 'uncommitted' })
   }
 
-  /** True once the followed consumer has failed or was closed. */
-  get hasStopped(): boolean {
-    return this.#failure !== null
+  /** Why the followed consumer has stopped, or null. */
+  get problem(): string | null {
+    return this.#failure && `topic ${this.#options.topic} cannot be read: ${this.#failure.message}`
   }
 
   position(partition: number): number {
@@ -209,15 +221,13 @@ export class TopicReader {
   /** Returns early if the state of `generation` is discarded. */
   async #awaitConsumer(partition: number, offset: number, generation: number): Promise<void> {
     const location = { topic: this.#options.topic, partition }
-    const consumer = this.#consumer!
     while (generation === this.#generation) {
       this.checkTopicId()
-      if (this.#failure !== null) {
-        throw new Error(`topic ${location.topic} cannot be read: ${this.#failure.message}`)
-      }
+      if (this.problem !== null) throw new Error(this.problem)
       if (this.position(partition) >= offset) return
       const applied = new Promise<true>((resolve) => this.#waiters.push(() => resolve(true)))
       if ((await Promise.race([applied, sleep(this.#engine.world.clock, POLL_INTERVAL_MS)])) === true) continue
+      const consumer = this.#consumer!
       // During a batch, the consumer's position is ahead of the applied records.
       if (this.#activeBatches > 0 || this.#failure !== null || !consumer.isAssigned(location)) continue
       if ((consumer.position(location) ?? 0) >= offset) this.#positions.set(partition, offset)

@@ -25,6 +25,22 @@ it('many invalid records in a topic of state give one warning, and the valid one
   expect(warnings).toMatchObject([{ topic: 'state', offset: 0, count: 100 }])
 })
 
+it('reports that it may not read its topic, and continues once it may', async () => {
+  await using server = await startKafka()
+  await using kafka = new Kafka({ brokers: server.brokers, logger: silentLogger })
+  const keys: string[] = []
+  const log = await TopicLog.open(kafka, { topic: 'state', apply: (key) => void keys.push(key) })
+  await log.append([['before', '']])
+  const denial = server.faults.fail('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: 'state', times: 1000 })
+  await kafka.producer().send('state', { key: 'during', value: '' })
+  await expect.poll(() => log.problem).toContain('topic state cannot be read')
+  denial.cancel()
+  await expect.poll(() => log.problem).toBe(null)
+  await log.append([['after', '']])
+  await log.close()
+  expect(keys).toEqual(['before', 'during', 'after'])
+})
+
 it('lets other tasks run while it applies one large batch', async () => {
   await using server = await startKafka({ topics: [{ name: 'state', configs: { 'cleanup.policy': 'compact' } }] })
   await using kafka = new Kafka({ brokers: server.brokers })

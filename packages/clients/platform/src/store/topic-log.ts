@@ -1,6 +1,7 @@
 import { sleep } from '@ottla/base'
-import type { Consumer, Kafka, Producer } from '@ottla/client'
+import { type Consumer, type Kafka, KafkaError, type Producer } from '@ottla/client'
 import { retryOnUnknownTopic, TopicReader, type TopicReaderOptions } from '@ottla/client/internal'
+import { fetchTopicRights } from '../topic-rights.ts'
 import { type CompactedTopic, prepareCompacted } from './compacted-topic.ts'
 
 export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions, 'reset' | 'failsIfRecreated'> {
@@ -20,6 +21,7 @@ export interface TopicLogOptions extends CompactedTopic, Pick<TopicReaderOptions
 
 type Entry = Parameters<TopicLogOptions['apply']>
 
+const DENIAL_BACKOFF_MS = 1000
 const RELOAD_BACKOFF_MS = 500
 
 /**
@@ -31,7 +33,9 @@ export class TopicLog {
   /** Without `partitions`, the state depends on a total order, which must survive a partition added by mistake. */
   readonly #target: { readonly partition?: number }
   readonly #reader: TopicReader
-  readonly #consumer: Consumer
+  #consumer: Consumer | null = null
+  readonly #closed = new AbortController()
+  #hasStopped = false
   readonly #producer: Producer
   readonly #world: Kafka['engine']['world']
   readonly #options: TopicLogOptions
@@ -55,15 +59,6 @@ export class TopicLog {
         else this.#staged.push(entry)
       },
     })
-    this.#consumer = kafka.consumer({
-      topics: [topic],
-      autoOffsetReset: 'earliest',
-      onPositionReset: (reset) => this.#reader.onPositionReset(reset),
-      isTraced: false,
-      isolationLevel: 'read_committed',
-      // Otherwise one oversized batch would permanently stop every reader of the topic.
-      onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'skipped an oversized batch', batch),
-    })
     this.#producer = kafka.producer({ traced: 'none' })
   }
 
@@ -72,7 +67,7 @@ export class TopicLog {
     await prepareCompacted(kafka, options)
     await retryOnUnknownTopic(kafka.engine, () => kafka.admin().topics.describe(options.topic))
     const log = new TopicLog(kafka, options)
-    log.#reader.follow(log.#consumer)
+    void log.#follow(kafka)
     // This does not wait for the open transaction of another application, which may take a minute.
     await retryOnUnknownTopic(kafka.engine, () => log.#reader.catchUp())
     await log.#completeReload()
@@ -98,14 +93,47 @@ export class TopicLog {
   }
 
   async close(): Promise<void> {
-    await this.#consumer.close()
+    this.#closed.abort()
+    await this.#consumer?.close()
     await this.#producer.close()
+  }
+
+  /** Why the state no longer follows the topic, or null. */
+  get problem(): string | null {
+    return this.#reader.problem
+  }
+
+  /** Outlasts the loss of a permission, as when ACLs are replaced. Other failures of a consumer are final. */
+  async #follow(kafka: Kafka): Promise<void> {
+    const { signal } = this.#closed
+    const mayRead = (): Promise<boolean> =>
+      fetchTopicRights(kafka, this.#topic).then(
+        (rights) => rights.mayRead,
+        () => true,
+      )
+    while (!signal.aborted && !kafka.engine.closed) {
+      this.#consumer = kafka.consumer({
+        topics: [this.#topic],
+        autoOffsetReset: 'earliest',
+        onPositionReset: (reset) => this.#reader.onPositionReset(reset),
+        isTraced: false,
+        isolationLevel: 'read_committed',
+        // Otherwise one oversized batch would permanently stop every reader of the topic.
+        onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'skipped an oversized batch', batch),
+      })
+      const error = await this.#reader.follow(this.#consumer)
+      if (!(error instanceof KafkaError && error.code === 'TOPIC_AUTHORIZATION_FAILED')) break
+      await this.#consumer.close()
+      do await sleep(this.#world.clock, DENIAL_BACKOFF_MS, signal)
+      while (!signal.aborted && !(await mayRead()))
+    }
+    this.#hasStopped = true
   }
 
   async #reloadInBackground(): Promise<void> {
     const staged: Entry[] = []
     this.#staged = staged
-    while (this.#staged === staged && !this.#reader.hasStopped) {
+    while (this.#staged === staged && !this.#hasStopped) {
       // Callers of `catchUp` and `append` receive a persistent error themselves.
       await this.#completeReload().catch(() => sleep(this.#world.clock, RELOAD_BACKOFF_MS))
     }

@@ -94,6 +94,11 @@ export class ConfigStore {
     await this.#log!.catchUp()
   }
 
+  /** See `TopicLog`. */
+  get problem(): string | null {
+    return this.#log!.problem
+  }
+
   async close(): Promise<void> {
     await this.#log?.close()
   }

@@ -84,6 +84,11 @@ export class StatusStore {
     await this.#log!.append(topics.map((topic) => [`status-topic-${topic}:connector-${connector}`, null]))
   }
 
+  /** See `TopicLog`. */
+  get problem(): string | null {
+    return this.#log!.problem
+  }
+
   async close(): Promise<void> {
     await this.#log?.close()
   }

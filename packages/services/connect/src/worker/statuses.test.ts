@@ -23,8 +23,10 @@ it('reports a failure that it cannot store, and stores it later', async () => {
   const fault = faults.fail('Produce', 'TOPIC_AUTHORIZATION_FAILED', { topic: 'connect-status', times: 1000 })
   await kafka.producer().send('in', { value: 'not JSON' })
   await expect.poll(task).toMatchObject({ state: 'FAILED' })
+  await expect.poll(() => worker().notReady()).toContain('cannot store the status')
   fault.cancel()
   await expect.poll(() => worker().host.statuses.get('c', 0)?.state).toBe('FAILED')
+  await expect.poll(() => worker().notReady()).toBe(null)
 })
 
 it('does not report a task as running while its worker cannot join the group', async () => {

@@ -86,6 +86,7 @@ export class Worker {
   #lastUnits = ''
   /** The statuses of this worker's connectors and tasks that it has yet to store. */
   readonly #unstored = new Map<string, Status>()
+  #statusFailure: string | null = null
   readonly #closing = new AbortController()
 
   private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, allowlist: Allowlist) {
@@ -174,8 +175,12 @@ export class Worker {
     }
   }
 
-  /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
+  /** null if the worker can run connectors, follow their configs and report their states. Otherwise the reason. */
   notReady(): string | null {
+    return this.#whyIdle() ?? this.configs.problem ?? this.host.statuses.problem ?? this.#statusFailure
+  }
+
+  #whyIdle(): string | null {
     const problem = this.#runsConnectors ? this.#group.problem : 'it was started with --no-connectors'
     return problem === null ? null : `this worker is not running any connectors, because ${problem}`
   }
@@ -189,7 +194,7 @@ export class Worker {
   statusOf(connector: string, task: TaskNumber): Status {
     const unstored = this.owns(connector, task) ? this.#unstored.get(unitName(connector, task)) : undefined
     const status = unstored ?? this.host.statuses.get(connector, task) ?? { state: 'UNASSIGNED', worker: this.address }
-    const trace = status.state === 'RUNNING' && status.worker === this.address ? this.notReady() : null
+    const trace = status.state === 'RUNNING' && status.worker === this.address ? this.#whyIdle() : null
     return trace === null || this.owns(connector, task) ? status : { ...status, state: 'UNASSIGNED', trace }
   }
 
@@ -420,7 +425,9 @@ export class Worker {
       const isOutdated = signal.aborted || !this.owns(connector, task) || this.configs.get(connector) === undefined
       if (retries === 0 || !isOutdated) await statuses.set(connector, task, status)
       if (isLatest()) this.#unstored.delete(name)
+      if (this.#unstored.size === 0) this.#statusFailure = null
     } catch (error) {
+      this.#statusFailure = `this worker cannot store the status of its connectors: ${(error as Error).message}`
       logger.log('warn', 'failed to store a connector status', { connector, error: String(error) })
       void sleep(clock, backoffMs(retries, ...RESTART_BACKOFF_RANGE_MS), signal).then(async () => {
         if (isLatest()) await this.#storeStatus(connector, task, status, retries + 1)
