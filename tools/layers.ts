@@ -186,7 +186,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'http-client', 'client', 'schema', 'streams', 'platform', 'net'),
     tests: below('testing'),
-    entryPoints: ['/client', '/expression', '/vocabulary'],
+    entryPoints: ['/client', '/expression', '/schema-evolution', '/vocabulary'],
   },
   // Like the gateway, it acts as its callers.
   'sql-server': {

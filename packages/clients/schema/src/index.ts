@@ -46,6 +46,7 @@ export {
   type FramedValue,
   findMismatch,
   messageAt,
+  protobufDefaults,
   readableJson,
   readableText,
   toFramedValue,

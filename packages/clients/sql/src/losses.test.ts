@@ -236,6 +236,38 @@ it.each([
   expect((await run('select sum(n) as n from table $old')).rows).toBe('[{"n":4}]')
 })
 
+const keyWithRegion = {
+  type: 'record',
+  name: 'P',
+  fields: [
+    { name: 'id', type: 'int' },
+    { name: 'region', type: 'string', default: 'E' },
+  ],
+}
+
+it.each([
+  ['AVRO', [avroOf({ name: 'id' }), JSON.stringify(keyWithRegion)], [[2], [2, 2, 69], [2, 2, 85]]],
+  [
+    'PROTOBUF',
+    [protobufOf('id'), protobufOf('id').replace('}', 'string region = 2; }')],
+    [
+      [0, 8, 1],
+      [0, 8, 1],
+      [0, 8, 1, 18, 1, 85],
+    ],
+  ],
+])('keeps the rows of a table whose %s key gains a field', async (format, schemas, keys) => {
+  const { name, run } = await topicOf([])
+  // An old key, the same one with the default of the new field, and one with another value there.
+  for (const [v, data] of keys.entries()) {
+    const { id } = await registry.register(`${name}-key`, format, schemas[Math.min(v, 1)]!, true)
+    await kafka.producer().send(name, { key: Buffer.of(0, 0, 0, 0, id, ...data), value: `{"v":${10 ** v}}` })
+  }
+  expect((await run('select sum(v) as v from table $')).rows).toBe('[{"v":110}]')
+  const declared = `create table t (v int) with (kafka_topic = '$', key_format = '${format}', value_format = 'json');`
+  expect((await run(`${declared} select sum(v) as v from t`)).rows).toBe('[{"V":110}]')
+})
+
 it('keeps long keys apart that begin like the id of a Protobuf schema', async () => {
   const { name, run } = await topicOf([])
   const { id } = await registry.register(`${name}-other`, 'PROTOBUF', protobufOf('other'), true)
@@ -252,6 +284,20 @@ it('keeps long keys apart that begin like the id of a Protobuf schema', async ()
     keys.map((key) => ({ key, value: '{"v":1}' })),
   )
   expect((await run('select count(*) as n from table $')).rows).toBe('[{"n":5}]')
+})
+
+it('keeps the times and decimals of a record that has a renamed field', async () => {
+  const { name, run } = await topicOf([])
+  const others = [
+    { name: 'due', type: { type: 'int', logicalType: 'date' } },
+    { name: 'price', type: { type: 'bytes', logicalType: 'decimal', precision: 4, scale: 2 } },
+  ]
+  for (const field of [{ name: 'amt' }, { name: 'amount', aliases: ['amt'] }]) {
+    const schema = JSON.stringify({ type: 'record', name: 'P', fields: [{ type: 'int', ...field }, ...others] })
+    const { id } = await registry.register(`${name}-value`, 'AVRO', schema, true)
+    await kafka.producer().send(name, { value: Buffer.of(0, 0, 0, 0, id, 2, 2, 2, 125) })
+  }
+  expect((await run('select max(due) as due, sum(price) as n from $')).rows).toBe('[{"due":"1970-01-02","n":2.50}]')
 })
 
 it('renames a nested Protobuf field only in its own message', async () => {

@@ -1,6 +1,5 @@
 /** Fields that have different names in the versions of a subject. */
 import { SchemaError } from '../format.ts'
-import { isPlainObject } from '../plain-object.ts'
 import type { KnownSchema, RegistryClient } from '../serde/registry-client.ts'
 import { allFields, encryptsFields, fieldsMatching } from './check.ts'
 import { type Field, rootShape, type SchemaRoot } from './fields.ts'
@@ -84,7 +83,8 @@ export class FieldRenamer {
       const shapes = given.flatMap((shape) => (shape.type === 'COMBINED' ? shape.inner!() : shape))
       const items = shapes.flatMap((shape) => shape.inner?.() ?? [])
       if (Array.isArray(value)) return value.map((item) => visit(item, items))
-      if (!isPlainObject(value)) return value
+      // Times and decimals are objects too.
+      if (Object.getPrototypeOf(value) !== Object.prototype) return value
       const entries = Object.entries(value).flatMap(([key, item]) => {
         if (given.some(({ wrappers }) => wrappers?.includes(key))) return [[key, visit(item, shapes)]]
         const fields = shapes.flatMap((shape) => this.#fieldsOf(shape).get(key) ?? [])

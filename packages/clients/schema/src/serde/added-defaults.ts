@@ -36,6 +36,12 @@ export class AddedDefaults {
     return this.#fill(value, writer.type, reader.type, options, true)
   }
 
+  /** The top-level fields that `later` has added to `first`, with their defaults. */
+  added({ schema: first }: KnownSchema, { schema: later }: KnownSchema): [name: string, value: unknown][] {
+    if (!isAvro(first) || !isAvro(later) || first.type.kind !== 'record' || later.type.kind !== 'record') return []
+    return this.#defaultsOf(first.type, later.type)
+  }
+
   #fill(value: unknown, writer: Avro, reader: Avro, options: FillOptions, isRoot = false): unknown {
     if (typeof value !== 'object' || value === null) return value
     if (writer.kind === 'union') {

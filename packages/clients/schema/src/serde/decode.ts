@@ -44,6 +44,13 @@ export function canonicalProtobuf(value: FramedValue): Buffer {
   return encodeProto((value.known.schema as ProtobufSchema).parsed, value.message!, decodeValue(value))
 }
 
+/** The implicit defaults of the fields that the writer's Protobuf message has in another version of its schema. */
+export function protobufDefaults({ message }: FramedValue, { schema }: KnownSchema): object {
+  if (message === null || !isProtobuf(schema)) return {}
+  const same = schema.parsed.file.messageType.find(({ name }) => name === message.name)
+  return same === undefined ? {} : decodeProto(schema.parsed, same, Buffer.alloc(0))
+}
+
 const EXACT_NUMBER_WORK = 8 * STEP_WORK
 
 /** Decodes with the writer schema. `time` constructs the values of temporal types. */

@@ -54,7 +54,7 @@ export interface ReaderOptions {
   /** Fails instead of masking, because masks must not be written as data. */
   readonly refusesMasks?: boolean
   readonly keepsCiphertext?: boolean
-  /** For state that identifies the rows of an undeclared table by the field names that their keys were written with. */
+  /** For state that identifies the rows of a table by the fields that their keys were written with. */
   readonly identifiesKeysByName?: boolean
   /** Receives the schema of each decoded key or value, and may throw. */
   readonly checkSchema?: ((known: KnownSchema) => void) | undefined
@@ -329,7 +329,10 @@ export class RecordReader {
         const typed = format === undefined ? withDatabaseTypes(value, result.writer.known) : value
         // A generated schema numbers its fields by position, so a number says nothing about a rename.
         if (this.#evolution === undefined || headers[CAPTURE_TIME_HEADER] !== undefined) return typed
-        return this.#evolution.apply(typed, `${topic}-${part}`, result.writer, format !== undefined)
+        const subject = `${topic}-${part}`
+        const evolved = this.#evolution.apply(typed, subject, result.writer, format !== undefined)
+        if (part === 'value' || this.#options.identifiesKeysByName === true) return evolved
+        return after(evolved, (key) => this.#evolution!.completeKey(key, subject, result.writer))
       }
       case 'plain':
         return mask === null ? undefined : MASKED

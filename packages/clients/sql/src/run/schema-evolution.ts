@@ -7,18 +7,24 @@ import {
   type FramedValue,
   type KnownSchema,
   otherFieldNames,
+  protobufDefaults,
   type RegistryClient,
 } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
+import { equalityKey } from '../functions/json.ts'
 import { Time } from '../functions/time.ts'
 import { expressionsOf, type Select, type Value } from '../language/syntax.ts'
+import { isObject } from '../plan/row.ts'
 import type { Field } from '../types/type.ts'
 
 type Registry = Pick<RegistryClient, 'idsOf' | 'byId'>
 
 interface Changes {
   readonly renamer: FieldRenamer
+  readonly first: KnownSchema
   readonly latest: KnownSchema
+  /** False if `apply` changes nothing. */
+  readonly hasChanges: boolean
   /** By the full name of a field that `latest` has renamed. */
   readonly latestNames: ReadonlyMap<string, ReadonlySet<string>>
   readonly firstNames: ReadonlyMap<string, ReadonlySet<string>>
@@ -63,14 +69,35 @@ export class SchemaEvolution {
     })
   }
 
-  /** A form of a key that no rename changes: Protobuf's bytes, or an Avro value with the names of the first version. */
+  /** False if the other versions of the subject add nothing to a value of this schema. */
+  hasChanges(subject: string, known: KnownSchema): Awaitable<boolean> {
+    return after(this.#changesOf(subject, known), ({ hasChanges }) => hasChanges)
+  }
+
+  /** Unlike a value, a Protobuf key gets the defaults of later fields, because null would make it another key. */
+  completeKey(key: Value, subject: string, writer: FramedValue): Awaitable<Value> {
+    if (writer.message === null || !isObject(key)) return key
+    return after(this.#changesOf(subject, writer.known), ({ latest }) =>
+      latest.schema.text === writer.known.schema.text ? key : { ...protobufDefaults(writer, latest), ...key },
+    )
+  }
+
+  /**
+   * A form of a key that later versions do not change: Protobuf's bytes, or an Avro value with the names of the first
+   * version, and without the added fields that have their default.
+   */
   identityOf(key: Value, subject: string, writer: FramedValue): Awaitable<Value> {
     if (writer.message !== null) return [writer.message.name, canonicalProtobuf(writer)]
-    return after(
-      this.#changesOf(subject, writer.known),
-      ({ renamer, firstNames }) =>
-        renamer.apply(writer, key, (present, _, fullName) => [...(firstNames.get(fullName) ?? [present])]) as Value,
-    )
+    return after(this.#changesOf(subject, writer.known), ({ renamer, first, firstNames }) => {
+      const named = renamer.apply(writer, key, (name, _, fullName) => [
+        ...(firstNames.get(fullName) ?? [name]),
+      ]) as Value
+      const added = new Map(this.#defaults.added(first, writer.known) as [string, Value][])
+      if (added.size === 0 || !isObject(named)) return named
+      const isDefault = (name: string): boolean =>
+        added.has(name) && equalityKey(added.get(name)!) === equalityKey(named[name]!)
+      return Object.fromEntries(Object.entries(named).filter(([name]) => !isDefault(name)))
+    })
   }
 
   #changesOf(subject: string, known: KnownSchema): Awaitable<Changes> {
@@ -89,8 +116,11 @@ export class SchemaEvolution {
       )
     }
     const latest = versions.at(-1) ?? known
+    const names = otherFieldNames(known, versions)
     const changes = {
-      renamer: new FieldRenamer(otherFieldNames(known, versions)),
+      renamer: new FieldRenamer(names),
+      hasChanges: names.size > 0 || (known.schemaType === 'AVRO' && latest.schema.text !== known.schema.text),
+      first: versions[0] ?? known,
       latest,
       latestNames: otherFieldNames(known, versions.slice(-1)),
       firstNames: otherFieldNames(known, versions.slice(0, 1)),
