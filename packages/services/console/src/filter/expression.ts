@@ -25,6 +25,8 @@ export interface CompiledExpression {
   readonly isExact: boolean
   /** The fields that the expression reads. */
   readonly names: readonly string[]
+  /** `times` if it treats a field as a time. Otherwise a time is the number or the object that the list shows. */
+  readonly valueNeeds: 'fields' | 'times' | null
   /** Operands such as `failed` or `c-7`, which name a field although the user may have meant a string. */
   readonly bareWords: readonly BareWord[]
 }
@@ -38,6 +40,8 @@ export interface BareWord {
 const FORBIDDEN_FUNCTIONS =
   'lambda generate_series lpad rpad replace regexp_replace to_json_string encode from_bytes array map struct'.split(' ')
 const COMPARISONS = ['=', '<>', '<', '<=', '>', '>=', 'in', 'like', 'ilike', 'is distinct']
+/** Matches the name of a function or the type of a cast. */
+const TIME_FUNCTIONS = /\b(?:now|extract)\b|time|date/i
 /** Only strings that JSON does not escape. Timestamps are excluded, because they have several spellings. */
 const UNESCAPED_TEXT_PATTERN = /^(?!\d{4}-)[\w .:@+-]{3,}$/
 
@@ -63,7 +67,15 @@ export function compileFilterExpression(text: string, isCondition: boolean): Com
     )
     const columns = parts.filter((part) => part.type === 'column').sort((a, b) => a.at - b.at)
     const names = [...new Set(columns.map(({ path }) => path.join('.')))]
-    return { read, needles: requiredSubstrings(tree), isExact, names, bareWords: parts.flatMap(bareWordsOf) }
+    const valueNeeds = parts.some(comparesFieldWithTime) ? 'times' : parts.some(isValueField) ? 'fields' : null
+    return {
+      read,
+      needles: requiredSubstrings(tree),
+      isExact,
+      names,
+      valueNeeds,
+      bareWords: parts.flatMap(bareWordsOf),
+    }
   } catch (error) {
     if (!(error instanceof SqlError)) throw error
     throw new FilterError(error.message[0]!.toUpperCase() + error.message.slice(1))
@@ -78,6 +90,21 @@ function subexpressions(tree: Expression): Expression[] {
     }
   }
   return all
+}
+
+function isValueField(part: Expression): boolean {
+  return part.type === 'column' && !/^(?:_(?!value$)|row(?:time|partition|offset)$)/i.test(part.path[0])
+}
+
+function comparesFieldWithTime(part: Expression): boolean {
+  const operands = part.type === 'call' && COMPARISONS.includes(part.name) ? subexpressions(part) : []
+  return operands.some(isValueField) && operands.some(isTime)
+}
+
+function isTime(part: Expression): boolean {
+  if (part.type === 'value') return typeof part.value === 'string' && parseTime(part.value) !== null
+  if (part.type === 'column') return /^(?:_|row)time$/i.test(part.text)
+  return part.type !== 'call' || TIME_FUNCTIONS.test(`${part.name} ${part.to?.kind}`)
 }
 
 /** Reports mistakes that would otherwise silently match nothing. */

@@ -9,6 +9,8 @@ export interface CandidateRecord {
   readonly timestamp: number
   readonly key: Buffer | null
   readonly value: Buffer | null
+  /** What a condition sees of the value, if that differs from its JSON. */
+  readonly sqlValue?: Value
   readonly headers: readonly { readonly key: string; readonly value: Buffer | null }[]
 }
 
@@ -23,10 +25,10 @@ export class Fields implements Row {
     this.#isExact = isExact
   }
 
-  /** Switches to another record. */
-  set(record: CandidateRecord): void {
+  /** Switches to another record. `value` replaces its JSON. */
+  set(record: CandidateRecord, value?: Value): void {
     this.#record = record
-    this.#value = undefined
+    this.#value = value
   }
 
   get key(): readonly Value[] {

@@ -15,6 +15,12 @@ export function compileFilter(filter: string): Filter {
   return (record) => containsText(record) && matchesCondition(record)
 }
 
+/** What a valid filter needs of a value beyond its text: its fields by all their names, and perhaps their times. */
+export function valueNeedsOf(filter: string): 'fields' | 'times' | null {
+  const { condition } = splitFilter(filter)
+  return condition === '' ? null : compileFilterExpression(condition, true).valueNeeds
+}
+
 /** How a valid filter is understood, as a sentence. */
 export function describeFilter(filter: string): string {
   const { text, condition } = splitFilter(filter)
@@ -52,12 +58,17 @@ function compileCondition(condition: string): Filter {
   const fields = new Fields(isExact)
   const bytes = needles.map((needle) => Buffer.from(needle))
   return (record) => {
-    const { value } = record
+    const { value, sqlValue } = record
     // A JSON escape may hide the substring.
-    if (bytes.length > 0 && (value === null || bytes.some((byte) => !value.includes(byte))) && !value?.includes(0x5c)) {
+    if (
+      sqlValue === undefined &&
+      bytes.length > 0 &&
+      (value === null || bytes.some((byte) => !value.includes(byte))) &&
+      !value?.includes(0x5c)
+    ) {
       return false
     }
-    fields.set(record)
+    fields.set(record, sqlValue)
     return read(fields) === true
   }
 }

@@ -6,7 +6,7 @@ import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/pro
 import { compileColumns } from '../filter/columns.ts'
 import type { BareWord } from '../filter/expression.ts'
 import type { CandidateRecord } from '../filter/fields.ts'
-import { BareWords, compileFilter } from '../filter/filter.ts'
+import { BareWords, compileFilter, valueNeedsOf } from '../filter/filter.ts'
 import { TooLargeError } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
 import { sizeOfRow } from '../records/row-size.ts'
@@ -77,10 +77,11 @@ const MAX_STEPS = 250_000
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 
 export function searchBatches(job: SearchJob, decoders: Decoders | null, masking: Masking | null = null): SearchResult {
-  const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
+  const { bytes, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const words = new BareWords(filter)
   const rowIfMatching = createRowMapper(job, words)
+  const decode = createDecoder(job, decoders)
   const records: RecordRow[] = []
   const ranks: number[] = []
   const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
@@ -89,10 +90,9 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
   let [steps, rowBytes] = [0, 0]
-  let [isTruncated, isMasked] = [false, false]
+  let [isTruncated, isMasked, hasTransactions] = [false, false, false]
   const stateOf = createTransactionTracker(job.outcomes)
   let transaction: TransactionState | null = null
-  let hasTransactions = false
   let undecoded: string | null = null
   const keep = (row: RecordRow, rank: number): void => {
     ranks.push(rank)
@@ -114,7 +114,7 @@ export function searchBatches(job: SearchJob, decoders: Decoders | null, masking
       return true
     }
     const split = withKeyWindow(raw, masked, job)
-    const record: DecodedRecord = decoders === null ? split : withMaskedTexts(topic, split, masked, decoders)
+    const record = decode(split, masked)
     if (filter !== '' || job.proto !== undefined) undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
@@ -192,6 +192,22 @@ interface DecodedRecord extends CandidateRecord {
 interface Decoders {
   readonly texts: SchemaTexts
   readonly proto: ProtoDecoder | undefined
+}
+
+function createDecoder(
+  { topic, filter }: SearchJob,
+  decoders: Decoders | null,
+): (raw: CandidateRecord, masked: MaskedRecord | null) => DecodedRecord {
+  if (decoders === null) return (raw) => raw
+  const needs = valueNeedsOf(filter)
+  return (raw, masked) => {
+    const record = withMaskedTexts(topic, raw, masked, decoders)
+    const maskedValue = masked?.value ?? null
+    // A value that is masked as a whole must not be decoded again.
+    const isDecoded = record.value !== raw.value && (maskedValue === null || maskedValue.shown !== undefined)
+    if (needs === null || !isDecoded || decoders.proto !== undefined) return record
+    return { ...record, ...decoders.texts.sqlValue(topic, raw, needs === 'times', maskedValue?.shown) }
+  }
 }
 
 /** Filters and columns see the decoded key and value. */

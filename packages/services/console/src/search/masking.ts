@@ -10,7 +10,7 @@ import { checkJson } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
 import { MAX_HEADERS, type ReadRecord } from './each-record.ts'
-import { isUndecoded, type SchemaTexts, schemaHeader, type UndecodedReason } from './schema-texts.ts'
+import { isUndecoded, type SchemaTexts, type Shown, schemaHeader, type UndecodedReason } from './schema-texts.ts'
 
 /** The timeout for each tag lookup. */
 const TIMEOUT_MS = 8000
@@ -25,6 +25,8 @@ const NO_REGISTRY: RegistryConnection = {
 export interface MaskedPart {
   readonly bytes: Buffer
   readonly decoded: SchemaText | null
+  /** The mask that has produced `decoded`. */
+  readonly shown?: Shown
   /** Why the whole key or value is masked. */
   readonly undecoded: UndecodedReason | null
 }
@@ -124,8 +126,11 @@ export class Masking {
       }
     }
     if (!mask.isNeeded) return null
-    const decoded = named && this.#texts.read(bytes, header, part === 'key', (value, by) => mask.apply(value, by))
-    if (decoded !== null && !isUndecoded(decoded)) return { bytes: Buffer.from(decoded.text), decoded, undecoded: null }
+    const shown: Shown = (value, by) => mask.apply(value, by)
+    const decoded = named && this.#texts.read(bytes, header, part === 'key', shown)
+    if (decoded !== null && !isUndecoded(decoded)) {
+      return { bytes: Buffer.from(decoded.text), decoded, shown, undecoded: null }
+    }
     // The reason may quote the bytes.
     const text = named === null ? this.#plainText(bytes, mask) : null
     if (text === null) return this.#maskEntirely(part, 'it may have tagged fields, and cannot be decoded')

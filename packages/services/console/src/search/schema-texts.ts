@@ -1,14 +1,18 @@
 /** Shows records with a schema as JSON. A search is synchronous, so it runs again once the schemas are loaded. */
 
 import { setTimeout } from 'node:timers/promises'
+import { parseJson } from '@ottla/base'
 import type * as Library from '@ottla/schema'
 import type { DecodeResult, FramedValue, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
+import { Time, type Value } from '@ottla/sql/expression'
+import type { CandidateRecord } from '../filter/fields.ts'
 import { checkJsonLength, isJsonTooLarge, MAX_DECODED_SIZE, TooLargeError } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { NO_REGISTRY_MESSAGE } from '../schemas/no-registry.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 import { registryConnection, type ServiceAddress } from '../service-address.ts'
+import { SqlValues } from './sql-values.ts'
 
 /** Arbitrary bytes can resemble a schema id, so the number of registry lookups is bounded. */
 const MAX_LOOKUPS = 20
@@ -26,11 +30,15 @@ export interface UndecodedReason {
   readonly replacesRecord: boolean
 }
 
+/** Transforms a decoded value. */
+export type Shown = (value: unknown, writer: FramedValue) => unknown
+
 export class SchemaTexts {
   readonly #address: ServiceAddress | null
   /** Loaded with the first record that seems to have a schema. */
   #library: typeof Library | null = null
   #decoder: RecordDecoder | null = null
+  sqlValues: SqlValues | null = null
   readonly #queued = new Map<string, { readonly named: SchemaPayload; readonly mayBeBinary: boolean }>()
   /** The last failure of the registry, which also explains the schemas that were not requested. */
   #failure: string | null = null
@@ -43,13 +51,13 @@ export class SchemaTexts {
 
   /**
    * Returns null if the bytes have no schema, and the reason if they have one but are not decoded. `header` is the
-   * result of `schemaHeader`. `shown` transforms the decoded value.
+   * result of `schemaHeader`.
    */
   read(
     bytes: Buffer | null,
     header: Buffer | null | undefined,
     mayBeBinary = false,
-    shown: (value: unknown, writer: FramedValue) => unknown = (value) => value,
+    shown: Shown = (value) => value,
   ): SchemaText | UndecodedReason | null {
     const named = bytes && detectSchema(bytes, header)
     if (named === null) return null
@@ -82,6 +90,33 @@ export class SchemaTexts {
       : failed(error.message, this.#overdueBatches > 0)
   }
 
+  /** For a value that `read` has just decoded. Returns nothing if a condition sees the same in its text. */
+  sqlValue(
+    topic: string,
+    { value: bytes, headers }: CandidateRecord,
+    hasTimes: boolean,
+    shown: Shown = (value) => value,
+  ): { readonly sqlValue?: Value; readonly undecoded?: string } {
+    const named = bytes && detectSchema(bytes, schemaHeader(headers, 'value'))
+    const known = named && this.#decoder?.cached(named)?.result
+    if (!known || known instanceof Error) return {}
+    const subject = `${topic}-value`
+    const hasChanges = this.sqlValues!.hasChanges(subject, known)
+    if (hasChanges instanceof Error) return { undecoded: `Renamed fields may be missed: ${hasChanges.message}.` }
+    if (!hasChanges && !hasTimes) return {}
+    const read = (writer: FramedValue): Value => {
+      const value = shown(
+        this.#library!.decodeValue(writer, hasTimes ? (kind, nanos) => new Time(kind, nanos) : undefined),
+        writer,
+      )
+      const evolved = hasChanges ? this.sqlValues!.evolve(value, subject, writer) : (value as Value)
+      // Otherwise a condition on what the list shows, such as `data.base64`, would match only some versions.
+      return hasTimes ? evolved : (parseJson(this.#library!.readableJson(evolved)) as Value)
+    }
+    const result = this.#decoder!.decodeWith(known, named, { topic: '', part: 'value', skipsRules: true, read })
+    return 'value' in result ? { sqlValue: result.value } : {}
+  }
+
   /** Returns null if the registry does not have the schema, and the reason if that is not known. */
   schemaOf(named: SchemaPayload, mayBeBinary: boolean): KnownSchema | string | null {
     const known = this.#lookup(named, mayBeBinary) ?? this.#whyUnknown()
@@ -96,10 +131,11 @@ export class SchemaTexts {
     // Otherwise each job of a search would wait again.
     if (queued.length === 0 || this.#overdueBatches > 0 || this.#address === null) return false
     const library = (this.#library ??= await import('@ottla/schema'))
-    const decoder = (this.#decoder ??= new library.RecordDecoder(
-      new library.RegistryClient(registryConnection(this.#address, REGISTRY_TIMEOUT_MS)),
-      { monotonic: () => performance.now() },
-    ))
+    const { SchemaEvolution } = await import('@ottla/sql/schema-evolution')
+    const connection = registryConnection(this.#address, REGISTRY_TIMEOUT_MS)
+    const clock = { monotonic: () => performance.now() }
+    const decoder = (this.#decoder ??= new library.RecordDecoder(new library.RegistryClient(connection), clock))
+    this.sqlValues ??= new SqlValues(() => new SchemaEvolution(new library.RegistryClient(connection), null))
     const lookups = Promise.all(
       queued.map(async ({ named, mayBeBinary }) => {
         const isNew = decoder.cached(named) === undefined

@@ -35,9 +35,11 @@ async function search(
   const proto = job.proto && (await loadProtoDecoder(job.proto))
   const runPass = (): SearchResult | RecordResult =>
     'offset' in job ? findRecord(job, known, masking, proto) : searchBatches(job, { texts: known, proto }, masking)
+  known.sqlValues?.expire()
   let result = runPass()
   // The first pass discovers which schemas are needed.
-  while ((await Promise.all([known.load(), masking?.load()])).includes(true)) result = runPass()
+  const load = () => Promise.all([known.load(), known.sqlValues?.load(), masking?.load()])
+  while ((await load()).includes(true)) result = runPass()
   return result
 }
 
