@@ -36,8 +36,12 @@ interface Connect {
   readonly restart: () => Promise<void>
 }
 
-export async function startConnect(settings: Props = {}, others: readonly Connector[] = []): Promise<Connect> {
-  const broker = await startKafka()
+export async function startConnect(
+  settings: Props = {},
+  others: readonly Connector[] = [],
+  brokerConfig: Props = {},
+): Promise<Connect> {
+  const broker = await startKafka({ config: brokerConfig })
   const log: string[] = []
   const logger: Logger = {
     log: (level, ...rest) => {

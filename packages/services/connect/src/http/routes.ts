@@ -264,8 +264,8 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/health',
-    run: ({ worker }) => {
-      const message = worker.notReady()
+    run: async ({ worker }) => {
+      const message = await worker.problem()
       if (message !== null) return jsonResponse(503, { status: 'unhealthy', message })
       return { status: 'healthy', message: 'Worker has completed startup and is ready to handle requests.' }
     },

@@ -39,3 +39,23 @@ it('does not report a task as running while its worker cannot join the group', a
   for (const denial of denials) denial.cancel()
   await expect.poll(task).toMatchObject({ state: 'RUNNING' })
 })
+
+it('is unhealthy without WRITE on the status topic, which the failed tasks of other workers would need', async () => {
+  const { kafka, ask } = await startConnect({}, [], {
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'allow.everyone.if.no.acl.found': 'true',
+    'ottla.control.require.literal.acls': 'false',
+  })
+  const health = () => ask('GET', '/health')
+  await expect.poll(health).toMatchObject([200, {}])
+  const topic = {
+    principal: 'User:*',
+    host: '*',
+    resource: 'topic',
+    name: 'connect-status',
+    pattern: 'literal',
+  } as const
+  await kafka.admin().acls.create([{ ...topic, operation: 'read', permission: 'allow' }])
+  const message = 'this worker may not write to topic connect-status, so the statuses may be out of date'
+  await expect.poll(health, { timeout: 20_000 }).toEqual([503, { status: 'unhealthy', message }])
+})

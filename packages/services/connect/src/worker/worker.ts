@@ -1,7 +1,8 @@
 /** Runs the connectors and tasks that belong to this process. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { backoffMs, hidePasswords, Pump, sleep } from '@ottla/base'
+import { backoffMs, hidePasswords, Pump, settledWithin, sleep } from '@ottla/base'
+import { fetchTopicRights } from '@ottla/platform'
 import type { ServiceContext } from '@ottla/service-kit'
 import { type Props, readConfig } from '../config/read.ts'
 import { redactingLogger, resolveConnectorProps } from '../config/references.ts'
@@ -55,6 +56,7 @@ interface ConnectorHost extends TaskHost {
 }
 
 const RESTART_BACKOFF_RANGE_MS = [1000, 60_000] as const
+const RIGHTS_TIMEOUT_MS = 2000
 const HIDDEN_TRACE = "See the worker's log for the reason, which could reveal a value from a config provider."
 
 /** The name of a connector, or of one of its tasks. */
@@ -178,6 +180,19 @@ export class Worker {
   /** null if the worker can run connectors, follow their configs and report their states. Otherwise the reason. */
   notReady(): string | null {
     return this.#whyIdle() ?? this.configs.problem ?? this.host.statuses.problem ?? this.#statusFailure
+  }
+
+  /** Also asks for a permission that workers usually share, because one that cannot store a status cannot say so. */
+  async problem(): Promise<string | null> {
+    const { kafka, clock, worker } = this.host
+    const topic = worker['status.storage.topic']
+    let problem = this.notReady()
+    const check = async (): Promise<void> => {
+      if ((await fetchTopicRights(kafka, topic)).mayWrite) return
+      problem = `this worker may not write to topic ${topic}, so the statuses may be out of date`
+    }
+    if (problem === null) await settledWithin(clock, RIGHTS_TIMEOUT_MS, check())
+    return problem
   }
 
   #whyIdle(): string | null {
