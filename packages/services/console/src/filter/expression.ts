@@ -109,6 +109,9 @@ function isTime(part: Expression): boolean {
 
 /** Reports mistakes that would otherwise silently match nothing. */
 function checkExpression(part: Expression): void {
+  if (/^_key\s*(?:->|[.[])/i.test(part.text)) {
+    throw new SqlError("a key is a string. For one of its fields, write extractjsonfield(_key, '$.id')")
+  }
   if (part.type !== 'call') return
   if (FORBIDDEN_FUNCTIONS.includes(part.name)) {
     throw new SqlError(`filters do not support ${part.name}. Use \`ottla sql\` instead`)

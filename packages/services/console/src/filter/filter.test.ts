@@ -138,3 +138,7 @@ it('shows all digits in columns', () => {
     null,
   ])
 })
+
+it.each(['_key->id = 1', '_key.id = 1', "_key['id'] = 1"])('refuses %s, because a key is a string', (filter) => {
+  expect(() => compileFilter(filter)).toThrow('extractjsonfield')
+})
