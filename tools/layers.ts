@@ -104,6 +104,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing'),
     entryPoints: [
       '/access-names',
+      '/capture-time',
       '/copy-check',
       '/erasure',
       '/hosted-topic',

@@ -41,10 +41,11 @@ it('shows failed connectors, and no passwords', async () => {
     '/connector-plugins/a.b.ShopSink/config/validate': { configs: [] },
   }
   let requests = 0
+  let healthStatus = 404
   const worker = createServer((request, response) => {
     requests++
     // Workers before Kafka 3.9 have no /health.
-    if (request.url === '/health') response.statusCode = 404
+    if (request.url === '/health') response.statusCode = healthStatus
     response.end(JSON.stringify(responses[request.url!.split('?')[0]!]))
   })
   await new Promise<void>((resolve) => worker.listen(0, '127.0.0.1', resolve))
@@ -90,6 +91,13 @@ it('shows failed connectors, and no passwords', async () => {
   await expect
     .poll(async () => ((await get('/api/overview')) as Overview).problems, { timeout: 30_000 })
     .toMatchObject([{ subject: 'shop', text: 'is retrying: the database is down' }])
+  healthStatus = 403
+  await expect
+    .poll(async () => (await get('/api/overview')) as Overview, { timeout: 15_000 })
+    .toMatchObject({
+      problems: [{ subject: 'shop' }],
+      unchecked: [expect.stringMatching(/^the health of Kafka Connect/)],
+    })
   const remove = async (query: string, plan?: string | null) => {
     const request = {
       method: 'DELETE',

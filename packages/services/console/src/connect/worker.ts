@@ -52,16 +52,13 @@ export class ConnectWorker {
     return await this.request(expected, path, { method: 'GET', signal })
   }
 
-  /** Resolves to the reason why the worker says that it is unhealthy, or to null. Kafka's can say so since 3.9. */
-  async problem(signal: AbortSignal): Promise<string | null> {
+  /** Rejects with ApiError: UNHEALTHY with the worker's reason, or the status 404 for a Kafka worker before 3.9. */
+  async checkHealth(signal: AbortSignal): Promise<void> {
     const { url, authorization } = await resolveAddress(this.#address)
     const request = { expected: 'message', authorization, method: 'GET', path: '/health', signal } as const
-    let problem: string | null = null
-    await connectRequest(url, { ...request, timeoutMs: TIMEOUT_MS }, (failure) => {
-      if (failure.status >= 500 || failure.code === 'UNREACHABLE') problem = failure.reason
-      return apiErrorOf(failure)
-    }).catch(() => {})
-    return problem
+    await connectRequest(url, { ...request, timeoutMs: TIMEOUT_MS }, (failure) =>
+      failure.status >= 500 ? new ApiError(502, 'UNHEALTHY', failure.reason) : apiErrorOf(failure),
+    )
   }
 }
 

@@ -19,12 +19,13 @@ async function searchAfter(
   type: string,
   schemas: string[],
   data: number[],
+  headers: Record<string, string> = {},
 ) {
   await using kafka = new Kafka({ brokers: server.brokers })
   const registry = new RegistryClient(server.registryUrl!)
   const ids = []
   for (const schema of schemas) ids.push((await registry.register('orders-value', type, schema, true)).id)
-  await kafka.producer().send('orders', { value: Buffer.of(0, 0, 0, 0, ids[0]!, ...data) })
+  await kafka.producer().send('orders', { value: Buffer.of(0, 0, 0, 0, ids[0]!, ...data), headers })
   const url = await serveConsole(server.bootstrapServers, server.registryUrl)
   return async (filter: string): Promise<number> => {
     const text = await (await fetch(`${url}/api/topics/orders/records?filter=${encodeURIComponent(filter)}`)).text()
@@ -60,4 +61,11 @@ it('follows the times and field numbers of Protobuf', async () => {
   for (const filter of ['quantity = 2', "at < '1970-01-02'", "at.seconds = 100 and _time > '2020-01-01'"]) {
     expect(await count(filter), filter).toBe(1)
   }
+})
+
+it('sees no rename in a captured row, whose generated schema numbers its fields by position', async () => {
+  await using server = await startKafka({ registry: true, topics: ['orders'] })
+  const headers = { 'ottla.capture.time': '1' }
+  const count = await searchAfter(server, 'PROTOBUF', ['dropped', 'added'].map(protobufOf), [0, 8, 2], headers)
+  expect([await count('dropped = 2'), await count('added = 2')]).toEqual([1, 0])
 })

@@ -2,6 +2,7 @@
 
 import { setTimeout } from 'node:timers/promises'
 import { parseJson } from '@ottla/base'
+import { CAPTURE_TIME_HEADER } from '@ottla/platform/capture-time'
 import type * as Library from '@ottla/schema'
 import type { DecodeResult, FramedValue, KnownSchema, RecordDecoder, SchemaError, SchemaPayload } from '@ottla/schema'
 import { detectSchema, headerName, mayBeLong, schemaKey } from '@ottla/schema/frame'
@@ -101,7 +102,9 @@ export class SchemaTexts {
     const known = named && this.#decoder?.cached(named)?.result
     if (!known || known instanceof Error) return {}
     const subject = `${topic}-value`
-    const hasChanges = this.sqlValues!.hasChanges(subject, known)
+    // A generated schema numbers its fields by position, so a number says nothing about a rename.
+    const isCaptured = headers.some(({ key }) => key === CAPTURE_TIME_HEADER)
+    const hasChanges = !isCaptured && this.sqlValues!.hasChanges(subject, known)
     if (hasChanges instanceof Error) return { undecoded: `Renamed fields may be missed: ${hasChanges.message}.` }
     if (!hasChanges && !hasTimes) return {}
     const read = (writer: FramedValue): Value => {

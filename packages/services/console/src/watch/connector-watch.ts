@@ -55,9 +55,15 @@ export class ConnectorWatch {
     try {
       const found = await worker.get('statuses', '/connectors?expand=status', signal)
       this.#responded.add(worker)
-      const reason = await worker.problem(signal)
+      const health = await worker.checkHealth(signal).then(
+        () => OK,
+        ({ status, code, message }: ApiError) => {
+          if (code === 'UNHEALTHY') return problem({ ...cluster, text: `is unhealthy: ${message}` })
+          return status === 404 ? OK : unknown(['worker'], `the health of ${cluster.subject} (${message})`)
+        },
+      )
       const results = Object.entries(found).map(([name, { status }]) => checkConnector(qualify(name), status))
-      return [reason === null ? OK : problem({ ...cluster, text: `is unhealthy: ${reason}` }), ...results]
+      return [health, ...results]
     } catch (error) {
       const { message } = error as Error
       const isSilent = error instanceof ApiError && error.code === 'NO_WORKER'
